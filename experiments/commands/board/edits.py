@@ -47,10 +47,7 @@ def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) 
         case {"settings": [*settings]}:
             return apply_settings(text, [*map(str, settings)])
         case {"host": str(box), "site": str(site)}:
-            site = read_name(site)
-            return apply_settings(
-                text, [f"hosts.{host}.site={site}" for host in _list_box_hosts(box)]
-            )
+            return _move_hosts(text, _list_box_hosts(box), read_name(site), design)
         case {"new": str(host), "site": str(site)}:
             return _add_host(text, _require_unused(host, design), site)
         case {"rename": str(host), "to": str(name)}:
@@ -98,6 +95,13 @@ def _find_program(design: DesignSpec, place: Path, host: str) -> PlacedProgram:
         if (program.place, program.host) == (place, host):
             return program
     raise ValueError("the program is no longer in the design")
+
+
+def _move_hosts(text: str, hosts: Sequence[str], site: str, design: DesignSpec) -> str:
+    for host in hosts:
+        if host not in design.hosts:
+            raise ValueError(f"the host {host} is no longer in the design")
+    return apply_settings(text, [f"hosts.{host}.site={site}" for host in hosts])
 
 
 def _add_host(text: str, host: str, site: str) -> str:

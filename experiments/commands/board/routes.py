@@ -1,7 +1,7 @@
 """The handlers of the page's requests. Each takes the JSON body, and sends JSON messages."""
 
 import warnings
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -39,6 +39,7 @@ from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.outcomes.survey import survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.site_kinds import KINDS
 from sengu.experiments.text.design_differences import list_differences
@@ -94,6 +95,7 @@ def _handle_view(board: BoardState, body: Body, send: Send) -> None:
     if "edit" in body:
         text = apply_edit(text, body["edit"], board.design)
         board.design(text).require_service()  # A rejected edit must not count as unsaved.
+    text, failed_edits = _repeat_edits(board, text, body.get("edits", ()))
     board.text = text
     design, before = board.design(text).require_service(), board.design(body["before"])
     kinds = {name: sites.words for name, sites in KINDS.items()}
@@ -102,12 +104,31 @@ def _handle_view(board: BoardState, body: Body, send: Send) -> None:
         | {"text": text, "saved": text == board.saved, "file": board.file.name}
         | {
             "changes": list_differences(before.spec, design.spec),
+            "own_changes": list_differences(board.design(board.original).spec, design.spec),
+            "failed_edits": failed_edits,
             "diff": board.diff(before.text, text),
         }
         | {"costs": [*_describe_side_effects(before.spec, design.spec)]}
         | {"profile": board.select_profile(design).name}
         | {"site_kind": board.select_site_kind(design), "site_kinds": kinds}
     )
+
+
+def _repeat_edits(board: BoardState, text: str, edits: Sequence[Body]) -> tuple[str, list[str]]:
+    """Apply the edits that were made while a typed text was invalid; also return their errors."""
+    errors = []
+    for edit in edits:
+        board.design(text).require_service()  # An error of the text itself is not the edit's.
+        try:
+            edited = apply_edit(text, edit, board.design)
+            board.design(edited).require_service()
+        except SpecError as error:
+            errors.append(error.message)
+        except (ValueError, LookupError) as error:
+            errors.append(str(error))
+        else:
+            text = edited
+    return text, errors
 
 
 def _describe_side_effects(before: DesignSpec, current: DesignSpec) -> Iterator[str]:

@@ -11,7 +11,7 @@ from uuid import uuid4
 
 Json = dict[str, Any]
 
-_CONTENT: Final = ("text", "past", "future", "draft", "error", "summary")
+_CONTENT: Final = ("text", "past", "future", "draft", "error", "edits", "summary", "against")
 """The fields of a variant that an edit changes together. ``draft`` is typed, but not valid."""
 
 

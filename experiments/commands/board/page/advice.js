@@ -1,7 +1,10 @@
 // The drawer with the recommended steps. They are searched for on request, and applied in order.
-import { $, button, fill, heading, hint, joinUnits, make, row } from "./dom.js";
+import { analysed } from "./answer.js";
+import { $, button, fill, heading, hint, joinUnits, make, notify, row } from "./dom.js";
 import { cancel, request } from "./requests.js";
 import { active, editText, onView, session } from "./session.js";
+
+const INTERRUPTED = "The search for changes has stopped, because the variant or the rates changed.";
 
 /**
  * The latest search: the `text` and `rates` that it began with, the server's `plan` so far, whether
@@ -25,11 +28,25 @@ async function start() {
     applied: new Map([[text, 0]]),
   };
   drawAdvice();
-  await request("steps", { text, rates }, (plan) => {
-    started.plan = plan;
-    drawAdvice();
-  });
+  const analysis = analysed;
+  await analysis;
+  if (started.isRunning && analysis === analysed) {
+    await request("steps", { text, rates }, (plan) => {
+      started.plan = plan;
+      drawAdvice();
+    });
+  }
+
+  // Any error has been shown already.
+  const isInterrupted = search === started && started.isRunning && !started.plan?.is_final;
+  if (isInterrupted && $("message").hidden) notify(INTERRUPTED, "notice");
   started.isRunning = false;
+  drawAdvice();
+}
+
+function stop() {
+  search.isRunning = false;
+  cancel("steps");
   drawAdvice();
 }
 
@@ -84,7 +101,7 @@ export function drawAdvice() {
   fill(
     $("advice"),
     title,
-    !is_final && row(make("progress", {}), progress, button("Stop", () => cancel("steps"))),
+    !is_final && row(make("progress", {}), progress, button("Stop", stop)),
     steps.some(isMarked) && hint("* marks the steps that matter most"),
     ...steps.map(renderStep),
     is_final && !steps.length && make("p", {}, "No change is recommended."),

@@ -2,7 +2,7 @@
 import { $, button, fill, heading, joinUnits, make, openDialog } from "./dom.js";
 import { resetFindings, setFindings } from "./finding.js";
 import { cancel, request } from "./requests.js";
-import { active, baseline, onView, session, view } from "./session.js";
+import { active, baseline, nameOf, onView, session, view } from "./session.js";
 import { columnHeads, drawTable, resetTable } from "./table.js";
 
 const YEAR_ROWS = ["downtime", "split brain", "lost writes", "split-brain risk"];
@@ -35,8 +35,16 @@ function countVerdicts({ rows, complete }) {
 /** The number of the latest analysis; an earlier one sends no more requests. */
 let latest = 0;
 
+/** The end of the latest analysis, which an earlier search would supersede on the server. */
+export let analysed = Promise.resolve();
+
+/** Request the annual figures of the latest analysis again, at the current prices. */
+export let updateYear = () => {};
+
 /** Simulate the active variant, and compare it with its baseline. */
-export async function analyse() {
+export const analyse = () => analysed = runAnalysis();
+
+async function runAnalysis() {
   const { rates, prices } = session, current = ++latest;
   const body = { text: active().text, before: baseline()?.text, rates, prices };
   ["year", "findings", "steps"].forEach(cancel);
@@ -66,8 +74,9 @@ export async function analyse() {
     showVerdict(verdict);
     setFindings(findings, true, sources);
   };
+  updateYear = () => request("year", body, onYear);
   if (!await request("faults", body, onTable)) return;
-  await request("year", body, onYear);
+  await updateYear();
   if (current === latest && await request("findings", body, onFindings)) setPhase("year");
 }
 
@@ -96,7 +105,8 @@ function drawCaveats({ provenance }) {
 }
 
 onView(() => {
-  const changes = view.changes.join("; ") || "The same hosts, programs and settings";
+  const differences = view.changes.join("; ") || "the same hosts, programs and settings";
+  const changes = baseline() ? `Compared with “${nameOf(baseline())}”: ${differences}` : "";
   $("comparison").hidden = !baseline();
   $("changes").textContent = $("changes").title = changes;
   $("costs").textContent = view.costs.join(" ");

@@ -1,7 +1,7 @@
 // The panels beside the drawing: settings with their problems, rates and prices, and the YAML.
 import { $, button, fill, heading, hint, make, row, select } from "./dom.js";
 import { drawAdvice } from "./advice.js";
-import { analyse } from "./answer.js";
+import { analyse, updateYear } from "./answer.js";
 import { request } from "./requests.js";
 import { active, dropDraft, edit, onView, refresh, remember } from "./session.js";
 import { session, submitDraft, view } from "./session.js";
@@ -58,15 +58,15 @@ function drawSettings() {
   $("problem-count").textContent = errors ? `${errors} error${errors > 1 ? "s" : ""}` : "";
 }
 
-function setAssumption(values, key, value) {
-  values[key] = value;
+function setRate(path, value) {
+  session.rates[path] = value;
   remember();
   drawAdvice();
   analyse();
 }
 
 function renderRate({ path, cause, meaning, values }) {
-  const change = (value) => setAssumption(session.rates, path, value);
+  const change = (value) => setRate(path, value);
   const field = select(cause, Object.entries(values), session.rates[path] ?? "", change);
   return make("div", {}, row(field), hint(meaning));
 }
@@ -82,7 +82,9 @@ function checkPrices() {
 
 function renderPrice([id, label, placeholder], index) {
   const onchange = (event) => {
-    setAssumption(session.prices, index, event.target.value);
+    session.prices[index] = event.target.value;
+    remember();
+    updateYear();
     checkPrices();
   };
   const input = make("input", { id, value: session.prices[index], placeholder, size: 9, onchange });
@@ -151,6 +153,7 @@ function awaitPause() {
 $("yaml").oninput = () => {
   active().draft = $("yaml").value;
   $("save").disabled = true; // until the server has accepted the text
+  remember(); // The page may be reloaded before the pause.
   awaitPause();
 };
 $("drop-draft").onclick = () => {

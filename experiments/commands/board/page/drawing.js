@@ -51,8 +51,8 @@ export function showDrawing(svg) {
   if (focused) nodeOf(focused)?.focus();
 }
 
-/** Return the current drawing as the text of an SVG file. */
-export function serialiseDrawing() {
+/** Return a copy of the current drawing, without the marks of the page. */
+export function copyDrawing() {
   const holder = Object.assign(document.createElement("div"), { innerHTML: currentSvg });
-  return new XMLSerializer().serializeToString(holder.querySelector("svg"));
+  return holder.querySelector("svg");
 }

@@ -1,6 +1,6 @@
 // Saving the design, exporting pictures and the review, and choosing a design to start from.
 import { $, button, closeMenu, heading, make, notify, openDialog, openMenu, row } from "./dom.js";
-import { serialiseDrawing } from "./drawing.js";
+import { serialisePicture } from "./picture.js";
 import { request } from "./requests.js";
 import { active, baseline, onView, session, view } from "./session.js";
 
@@ -14,14 +14,12 @@ function download(suffix, content) {
 
 async function exportPng() {
   const image = make("img", {
-    src: `data:image/svg+xml,${encodeURIComponent(serialiseDrawing())}`,
+    src: `data:image/svg+xml,${encodeURIComponent(serialisePicture())}`,
   });
   await image.decode();
   const [width, height] = [PNG_SCALE * image.width, PNG_SCALE * image.height];
-  const canvas = make("canvas", { width, height }), context = canvas.getContext("2d");
-  context.fillStyle = "white";
-  context.fillRect(0, 0, width, height);
-  context.drawImage(image, 0, 0, width, height);
+  const canvas = make("canvas", { width, height });
+  canvas.getContext("2d").drawImage(image, 0, 0, width, height);
   canvas.toBlob((png) => download(".png", png));
 }
 
@@ -56,7 +54,7 @@ $("export").onclick = () => {
   openMenu(
     $("export"),
     item("Picture as shown (PNG)", exportPng),
-    item("Picture as shown (SVG)", () => download(".svg", serialiseDrawing())),
+    item("Picture as shown (SVG)", () => download(".svg", serialisePicture())),
     item("Review page (HTML)", exportReview),
     item("This variant (YAML)", exportYaml),
     baseline() && item("The changed lines (diff)", () => download(".diff", view.diff)),

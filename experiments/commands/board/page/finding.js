@@ -1,9 +1,12 @@
-// The card above the table: one finding, with its cause and its example.
+// The card beside the table: one finding, with its cause and its example.
 import { openAdvice } from "./advice.js";
 import { $, button, fill, joinUnits, make, openDialog } from "./dom.js";
 import { play } from "./player.js";
 
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+/** A laptop's window, in which the card would leave the table no room. */
+const LOW_WINDOW = matchMedia("(max-height: 720px) and (width > 60rem)");
 
 /** The top findings, and the finding that the user has selected (null shows the first). */
 let ranked = [], selected = null;
@@ -64,3 +67,12 @@ function drawCard() {
   // The card never shrinks, so that the table does not jump whenever a row is selected.
   $("finding").style.setProperty("--height", `${$("finding").scrollHeight}px`);
 }
+
+/** Put the card above the table or, in a low window, below the drawing. */
+function placeCard() {
+  $(LOW_WINDOW.matches ? "player" : "faults").before($("finding"));
+  $("finding").style.removeProperty("--height");
+}
+
+LOW_WINDOW.onchange = placeCard;
+placeCard();

@@ -188,6 +188,13 @@ export function inject(kind, targets, durationSuffix, label) {
   return play(added, { from_s: at });
 }
 
+/** Return the entries of the drawing's legend. */
+export function listLegend() {
+  const legend = [...isNarrow() ? view.legend : ARROWS];
+  if (view.provenance?.assumed_hosts.length) legend.push("dashed box: assumed host");
+  return legend;
+}
+
 /** End the playback, and show the healthy design. */
 export function stop() {
   cancel("play");
@@ -200,9 +207,7 @@ export function stop() {
   delete $("stage").dataset.service;
   showDrawing(isNarrow() ? view.small : view.drawing);
   fill($("status"));
-  const legend = [...isNarrow() ? view.legend : ARROWS];
-  if (view.provenance?.assumed_hosts.length) legend.push("dashed box: assumed host");
-  fill($("notes"), ...legend.map((entry) => make("span", {}, entry)));
+  fill($("notes"), ...listLegend().map((entry) => make("span", {}, entry)));
 }
 
 /** Redraw the design. Replay the same faults, unless their target no longer exists. */

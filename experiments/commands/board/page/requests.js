@@ -5,6 +5,8 @@ const TOKEN = new URLSearchParams(location.search).get("key");
 /** Identifies this browser tab, so that the server keeps its work apart from that of others. */
 const TAB = crypto.randomUUID();
 const running = new Map();
+/** The routes whose requests are all answered, however many overlap. */
+const CONCURRENT = ["review"];
 
 function buildOptions(body) {
   // The server may handle requests out of order, so each carries the time it was sent.
@@ -22,11 +24,11 @@ export function cancel(route) {
 
 /**
  * Post to a route and pass each message to `onMessage`, or to `onError` if it is an error.
- * A new request cancels any earlier request to the same route.
+ * A new request cancels any earlier request to the same route, unless that is `CONCURRENT`.
  * Resolves to true if the request completed.
  */
 export async function request(route, body, onMessage, onError = ({ error }) => notify(error)) {
-  cancel(route);
+  if (!CONCURRENT.includes(route)) cancel(route);
   const controller = new AbortController(), { signal } = controller;
   running.set(route, controller);
   const unreachable = () => {

@@ -6,7 +6,8 @@ const UNDO_STEPS = 50;
 
 /**
  * `variants[0]` is the design as it was opened, and is never edited. A variant's `draft` is a typed
- * text that the server has not accepted, and `error` says why.
+ * text that the server has not accepted, and `error` says why. Its `edits` were made in the
+ * drawing meanwhile, and `against` is the id of the variant that it is compared with.
  */
 export const session = {
   variants: [],
@@ -25,6 +26,15 @@ export const onView = (listener) => listeners.push(listener);
 
 export const active = () => session.variants[session.active];
 
+/** Return a variant's name or, if it has none, a summary of how it differs from the original. */
+export const nameOf = (variant) => variant.name || variant.summary || "Copy";
+
+/** Show a variant, and compare it with its own baseline: by default, the original. */
+export function activate(index) {
+  session.active = index;
+  session.baseline = Math.max(0, session.variants.findIndex(({ id }) => id === active().against));
+}
+
 /** Return the variant that the active one is compared with, or null. */
 export function baseline() {
   const variant = session.variants[session.baseline];
@@ -35,15 +45,16 @@ export const remember = () => request("remember", { session }, () => {});
 
 /** Add a copy of the active variant, and make it the active one. It takes over any draft. */
 export function fork() {
-  const { text, draft, error } = active(), id = crypto.randomUUID();
+  const { text, draft, error, edits, against } = active(), id = crypto.randomUUID();
   dropDraft();
-  session.variants.push({ id, name: "", text, past: [], future: [], draft, error });
-  session.active = session.variants.length - 1;
+  const copy = { id, name: "", text, past: [], future: [], draft, error, edits, against };
+  activate(session.variants.push(copy) - 1);
 }
 
 export function dropDraft() {
   delete active().draft;
   delete active().error;
+  delete active().edits;
 }
 
 /** Request the view of a design; `onAccepted` gets its text before the listeners run. */
@@ -55,7 +66,7 @@ function load(body, onAccepted = () => {}, onError = undefined) {
     notify("");
     onAccepted(received.text);
     view = received;
-    active().summary = view.changes.join("; ");
+    active().summary = view.own_changes.join("; ");
     listeners.forEach((listener) => listener());
     remember();
   };
@@ -78,6 +89,7 @@ function record(text) {
 export function editText(text, edit, onEdited = () => {}) {
   const accept = (edited) => {
     record(edited);
+    if (typeof active().draft === "string") (active().edits ??= []).push({ edit, text: edited });
     onEdited(edited);
   };
   return load({ text, edit }, accept, ({ error }) => refresh().then(() => notify(error)));
@@ -85,18 +97,34 @@ export function editText(text, edit, onEdited = () => {}) {
 
 export const edit = (edit) => editText(active().text, edit);
 
-/** Make the active variant's draft its text, if that is a valid design. */
-export function submitDraft(onError) {
-  const variant = active(), text = variant.draft;
+/** Return the edits that the active variant's draft lacks, without those that were undone. */
+function listLaterEdits() {
+  const { text, past, edits } = active();
+  return (edits ?? []).filter((each) => [...past, text].includes(each.text)).map(({ edit }) =>
+    edit
+  );
+}
+
+function reportRepeatedEdits() {
+  const [error] = view.failed_edits;
+  if (error) {
+    notify(`An edit of the drawing does not fit the typed text, and was dropped: ${error}`);
+  } else notify("Your edits of the drawing were applied to the typed text.", "notice");
+}
+
+/** Make the active variant's draft its text, if that is a valid design, with any later edits. */
+export async function submitDraft(onError) {
+  const variant = active(), text = variant.draft, edits = listLaterEdits();
   const accept = (accepted) => {
     if (variant.draft === text) dropDraft();
     record(accepted);
   };
-  return load({ text }, accept, (error) => {
+  const isAccepted = await load({ text, edits }, accept, (error) => {
     variant.error = error;
     remember();
     onError();
   });
+  if (isAccepted && edits.length) reportRepeatedEdits();
 }
 
 function moveInHistory(from, to) {
@@ -109,7 +137,7 @@ function moveInHistory(from, to) {
 /** Remove the active variant, and show the original. *Undo* then brings it back. */
 export function discard() {
   session.discarded.push(...session.variants.splice(session.active, 1));
-  session.active = session.baseline = 0;
+  activate(0);
 }
 
 const canRestore = () => !session.active && session.discarded.length > 0;
@@ -117,7 +145,7 @@ export const canUndo = () => active().past.length > 0 || canRestore();
 
 export function undo() {
   if (!canRestore()) return moveInHistory(active().past, active().future);
-  session.active = session.variants.push(session.discarded.pop()) - 1;
+  activate(session.variants.push(session.discarded.pop()) - 1);
   refresh();
 }
 

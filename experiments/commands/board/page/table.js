@@ -3,7 +3,7 @@ import { $, fill, make } from "./dom.js";
 import { mark } from "./drawing.js";
 import { selectFinding } from "./finding.js";
 import { followRow, play } from "./player.js";
-import { baseline, view } from "./session.js";
+import { baseline, nameOf, view } from "./session.js";
 
 const [head, body] = $("faults").querySelectorAll("thead, tbody");
 /** The table rows, keyed by fault name. */
@@ -72,12 +72,11 @@ function drawRow(data, complete) {
   fill(node, label, ...data.cells.map((_, side) => renderCell(data, side, complete)).reverse());
 }
 
-export const columnHeads = (first) =>
-  make(
-    "tr",
-    {},
-    ...[first, ...(baseline() ? ["before", "now"] : [""])].map((text) => make("th", {}, text)),
-  );
+export function columnHeads(first) {
+  const before = baseline() && `before: ${nameOf(baseline())}`;
+  const heads = (before ? [before, "now"] : [""]).map((text) => make("th", { title: text }, text));
+  return make("tr", {}, make("th", {}, first), ...heads);
+}
 
 /** Dim all rows until their new results arrive. */
 export function resetTable() {

@@ -1,10 +1,12 @@
 // The header: the title, a tab for each variant, Undo and Redo.
 import { $, button, fill, nameField, openMenu, row, select } from "./dom.js";
 import {
+  activate,
   active,
   canUndo,
   discard,
   fork,
+  nameOf,
   onView,
   redo,
   refresh,
@@ -12,9 +14,6 @@ import {
   undo,
   view,
 } from "./session.js";
-
-/** Return a variant's name or, if it has none, a summary of its changes. */
-const nameOf = (variant) => variant.name || variant.summary || "Copy";
 
 function update(change) {
   change();
@@ -24,7 +23,11 @@ function update(change) {
 function openVariantMenu(tab) {
   const others = session.variants.map((variant, index) => [String(index), nameOf(variant)])
     .filter((_, index) => index !== session.active);
-  const compare = (index) => update(() => session.baseline = Number(index));
+  const compare = (index) =>
+    update(() => {
+      active().against = session.variants[index].id;
+      activate(session.active);
+    });
   openMenu(
     tab,
     nameField("Name", nameOf(active()), "Rename", (name) => update(() => active().name = name)),
@@ -35,11 +38,8 @@ function openVariantMenu(tab) {
 
 function renderTab(variant, index) {
   const isActive = index === session.active, hasMenu = isActive && index > 0;
-  const activate = () => {
-    session.active = index;
-    if (session.baseline === index) session.baseline = 0;
-  };
-  const tab = button(nameOf(variant), () => hasMenu ? openVariantMenu(tab) : update(activate), {
+  const onclick = () => hasMenu ? openVariantMenu(tab) : update(() => activate(index));
+  const tab = button(nameOf(variant), onclick, {
     ariaPressed: String(isActive),
     ariaHasPopup: String(hasMenu),
     title: nameOf(variant),

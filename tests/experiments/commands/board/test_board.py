@@ -11,6 +11,7 @@ from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 from subprocess import PIPE, STDOUT, Popen
 from typing import Any
+from xml.etree import ElementTree
 
 import pytest
 
@@ -427,6 +428,15 @@ def test_the_drawing_follows_a_split_brain() -> None:
     assert played["lost"].endswith(",000")
 
 
+def test_an_edit_that_spoils_a_corrected_text_is_reported() -> None:
+    """If this fails, valid text would be refused for an edit that the user cannot see."""
+    edits = [{"settings": ["sentinel.gone.quorum=x"]}, {"host": "w", "site": "ber"}]
+    view = ask(make_board(DESIGN), "/view", before=DESIGN, edits=edits)
+
+    assert view["text"] == DESIGN.replace("w: office", "w: ber")
+    assert len(view["failed_edits"]) == 1
+
+
 def test_a_check_error_is_shown_at_its_field() -> None:
     """If this fails, a ttl that Patroni rejects would simply be rated as better."""
     text = sengu.design("patroni-2-sites").text
@@ -718,7 +728,7 @@ def test_a_playback_follows_the_design_in_the_browser(
 
         tab.click(f"{row} th")
         bottom = "document.querySelector('#finding').lastChild.getBoundingClientRect().bottom"
-        assert tab.find(f"{bottom} <= document.querySelector('#faults').offsetTop"), "clipped"
+        assert tab.find(f"{bottom} <= document.querySelector('#player').offsetTop"), "clipped"
         assert not tab.complaints
 
 
@@ -828,3 +838,197 @@ def test_an_edit_keeps_invalid_yaml_in_the_browser(
         tab.click("#drop-draft")
         tab.wait(f"yaml() == {json.dumps(DESIGN)}")
         assert not tab.complaints
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_each_variant_names_its_own_baseline_in_the_browser(
+    server: BoardServer, tmp_path: Path
+) -> None:
+    """If this fails, "before" silently means another variant, and a tab omits what Save writes."""
+    heads = "text('#faults thead') + text('#year thead')"
+
+    def await_baseline(tab: Tab, name: str) -> None:
+        tab.wait(f"text('#changes').startsWith({json.dumps(f'Compared with “{name}”')})")
+        assert tab.find(heads).count(f"before: {name}") == 2
+
+    with Tab("data:,", tmp_path / "profile") as tab:
+        open_page(tab, server)
+        tab.drag("[data-host=w]", "[data-site=fra]")
+        await_baseline(tab, "Original")
+        first = tab.find("text('#variants [aria-pressed=true]')")
+
+        tab.click("[aria-label='New variant']")
+        tab.wait("variants.children.length == 4")
+        tab.drag("[data-host=app1]", "[data-site=ber]")
+        tab.wait("yaml().includes('app1: ber')")
+        second = tab.find("text('#variants [aria-pressed=true]')")
+        tab.click("#variants [aria-pressed=true]")
+        tab.find("(list => { list.value = '1'; list.onchange() })(menu.querySelector('select'))")
+        await_baseline(tab, first)
+        assert tab.find("text('#variants [aria-pressed=true]')") == second
+        assert first in second and "app1" in second
+
+        tab.click("#variants button")
+        tab.wait("comparison.hidden")
+        tab.drag("[data-host=db2]", "[data-site=fra]")
+        await_baseline(tab, "Original")
+
+        await_stored(tab, server, "db2: fra")
+        open_page(tab, server)
+        tab.click("#variants button:nth-child(3)")
+        await_baseline(tab, first)
+        assert not tab.complaints
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_corrected_yaml_keeps_the_edits_of_the_drawing_in_the_browser(
+    server: BoardServer, tmp_path: Path
+) -> None:
+    """If this fails, correcting a typo silently moves a host back, or a reload loses typed text."""
+
+    def move_during_error(tab: Tab, text: str, host: str) -> None:
+        replace_yaml(tab, f"{text}[unfinished")
+        tab.wait("!document.querySelector('#yaml-error').hidden")
+        tab.drag(f"[data-host={host}]", "[data-site=ber]")
+        tab.wait(f"changes.textContent.includes('{host} at ber')")
+
+    with Tab("data:,", tmp_path / "profile", width=1600) as tab:
+        open_page(tab, server)
+        move_during_error(tab, DESIGN, "w")
+        replace_yaml(tab, f"{DESIGN}# typed\n")
+        tab.wait("yaml().includes('w: ber') && yaml().includes('# typed')")
+        tab.wait("text('#message').includes('applied to the typed text')")
+
+        text = tab.find("yaml()")
+        move_during_error(tab, text, "app1")
+        replace_yaml(tab, text.replace("app1", "shop1"))
+        tab.wait("text('#message').includes('does not fit the typed text, and was dropped')")
+        assert tab.find("yaml()") == text.replace("app1", "shop1")
+
+        # Without a pause in the typing, only the keystroke itself can store the text.
+        tab.find("window.setTimeout = () => 0")
+        replace_yaml(tab, f"{text}# last words\n")
+        tab.find("new Promise((done) => requestAnimationFrame(done))")
+        open_page(tab, server)
+        tab.wait("yaml().includes('# last words')")
+
+
+DOWNLOADS = """
+window.downloads = [];
+URL.createObjectURL = (blob) => String(downloads.push(blob));
+HTMLAnchorElement.prototype.click = () => {};
+"""
+"""Collects the exported files in the page."""
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_overlapping_exports_all_arrive_in_the_browser(
+    server: BoardServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, the review of a second variant cancels that of the first, without a word."""
+    both_requested = threading.Barrier(2)
+
+    def export(board: BoardState, body: Any, send: Any) -> None:
+        with suspend_lock():
+            both_requested.wait(60)
+        send({"page": body["text"], "file": "shop.yaml"})
+
+    monkeypatch.setitem(ROUTES, "/review", export)
+    with Tab("data:,", tmp_path / "profile") as tab:
+        open_page(tab, server)
+        tab.find(DOWNLOADS)
+        tab.click("#export")
+        tab.find("press('Review page (HTML)')")
+        tab.drag("[data-host=w]", "[data-site=fra]")
+        tab.wait("yaml().includes('w: fra')")
+        tab.click("#export")
+        tab.find("press('Review page (HTML)')")
+
+        tab.wait("exporting.hidden")
+        pages = tab.find("Promise.all(downloads.map((blob) => blob.text()))")
+        assert set(pages) == {DESIGN, tab.find("yaml()")}
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+def test_only_a_change_of_its_inputs_stops_a_search_in_the_browser(
+    server: BoardServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a price cancels minutes of searching, or an edit does so without a word."""
+    may_finish = threading.Event()
+
+    def search(board: BoardState, body: Any, send: Any) -> None:
+        map_over = board.simulator.make_mapper(body["tab"], body["sent"])
+        send({"remarks": ["begun"]})
+        with suspend_lock():
+            may_finish.wait(60)
+        list(map_over(abs, [0]))  # Like a trial, this fails after a later request.
+        send({"is_final": True})
+
+    def start_search(tab: Tab) -> None:
+        may_finish.clear()
+        tab.click("#search")
+        tab.wait("text('#advice').includes('begun')", 60)
+
+    monkeypatch.setitem(ROUTES, "/steps", search)
+    monkeypatch.setitem(ROUTES, "/findings", lambda board, body, send: None)
+    with Tab("data:,", tmp_path / "profile", width=1600) as tab:
+        open_page(tab, server)
+        tab.click("[data-drawer=advice]")
+        start_search(tab)
+        tab.click("[data-drawer=assumptions]")
+        tab.find("document.querySelector('#minute-price').focus()")
+        tab.type("300 EUR")
+        tab.click("#title")
+        tab.wait("text('#year').includes('EUR')", 60)
+        may_finish.set()
+        tab.wait("advice.dataset.state == 'done'")
+
+        tab.click("[data-drawer=advice]")
+        tab.drag("[data-host=w]", "[data-site=fra]")
+        tab.wait("!!document.querySelector('#search')")
+        start_search(tab)
+        tab.click("#undo")
+        tab.wait("text('#message').includes('The search for changes has stopped')")
+        may_finish.set()
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.parametrize("server", [TWO_SITES], indirect=True, ids=["two sites"])
+def test_a_laptop_shows_the_faults_and_exports_a_caption_in_the_browser(
+    server: BoardServer, tmp_path: Path
+) -> None:
+    """If this fails, a comparison has room for one fault, or a picture does not say what it is."""
+    count_rows = """[...document.querySelectorAll('[data-fault]')].filter((row) =>
+        row.getBoundingClientRect().bottom <= year.getBoundingClientRect().top).length"""
+
+    with Tab(server.address, tmp_path / "profile", width=1366, height=650) as tab:
+        tab.find(HELPERS + DOWNLOADS)
+        tab.wait("document.body.dataset.phase == 'year'", 60)
+        tab.drag("[data-host=c]", "[data-site=east]")
+        tab.wait("!comparison.hidden && document.body.dataset.phase == 'year'", 60)
+        assert tab.find(count_rows) >= 4
+        for box in ("answer", "finding", "document.documentElement"):
+            assert tab.find(f"{box}.scrollHeight <= {box}.clientHeight"), box
+        natural_px, shown_px = tab.find(
+            "[+drawing.firstElementChild.getAttribute('height'), drawing.offsetHeight]"
+        )
+        assert shown_px >= 0.9 * natural_px
+
+        tab.click("[data-fault='down a'] th")
+        tab.wait("!!document.querySelector('#steps :nth-child(2)')", 60)
+        tab.click("#steps button:nth-child(2)")
+        for kind in ("SVG", "PNG"):
+            tab.click("#export")
+            tab.find(f"press('Picture as shown ({kind})')")
+        tab.wait("downloads.length == 2")
+        picture = ElementTree.fromstring(tab.find("downloads[0].text()"))
+        png_height = tab.find("createImageBitmap(downloads[1]).then((image) => image.height)")
+        shown = tab.find("['#title', '#status time', '#status b'].map(text)")
+        assert not tab.complaints
+
+    caption = " ".join(line.text for line in picture.findall("{*}text"))
+    assert all(part in caption for part in (*shown, "c at east", "black arrow: replication"))
+    assert png_height == 3 * int(picture.attrib["height"])
