@@ -46,14 +46,14 @@ class InjectionResult:
     """The outcomes of injecting one fault at each of its targets.
 
     Attributes:
-        targets: the number of targets, each weighted by its share of the fault's rate.
+        rate_factor: the sum over all targets of their share of the fault's rate, usually 1 each.
         by_duration: the trials, by the duration of the fault in seconds.
         by_place: trials of the longest fault on a whole site, by lower-case host and site name.
         data_places: those of the names that have a data server, which may become the master.
         weights: that share for each trial of a duration; None if all have the whole rate.
     """
 
-    targets: float
+    rate_factor: float
     by_duration: Mapping[float, Sequence[Consequences]]
     by_place: Mapping[str, Sequence[Consequences]] = field(default_factory=dict)
     data_places: frozenset[str] = frozenset()
@@ -72,10 +72,10 @@ class InjectionResult:
             for length_s, trials in self.by_duration.items()
         }
         if lasts is None:
-            return self.targets * next(iter(shares.values()))
+            return self.rate_factor * next(iter(shares.values()))
         lengths = (lasts.quantile((part + 0.5) / _BINS) for part in range(_BINS))
         return (
-            self.targets
+            self.rate_factor
             * sum(shares[self._find_nearest_duration_s(length_s)] for length_s in lengths)
             / _BINS
         )
@@ -189,7 +189,7 @@ def measure_effects(
         shares = next(iter(lengths.values()))
         if shares:
             effects[cause] = InjectionResult(
-                targets=sum(shares.values()),
+                rate_factor=sum(shares.values()),
                 by_duration={
                     length: [*outcomes[injection] for injection in injections]
                     for length, injections in lengths.items()

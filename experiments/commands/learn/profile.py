@@ -367,9 +367,9 @@ def _calibrate_to_design(
 
     profile = context.profile.model_copy(update={"faults": causes.faults | estimate_rates(initial)})
     corrected = {
-        cause: count.share * effects[cause].targets
+        cause: count.share * effects[cause].rate_factor
         for cause, count in context.count_in_years(profile, thresholds).items()
-        if initial.get(cause) and count.differs_from(initial[cause] / effects[cause].targets)
+        if initial.get(cause) and count.differs_from(initial[cause] / effects[cause].rate_factor)
     }
     return summary, estimate_rates(initial | corrected)
 
@@ -444,8 +444,8 @@ def _compute_exposure(
     """Return the exposure of a fault, from its effect on the design's users."""
     if effect is None or not outages_per_round:
         description = f"in {design}, such a fault alone causes no outage"
-        return Exposure(period.years, effect.targets if effect else 1.0, description)
-    one_in = effect.targets / outages_per_round
+        return Exposure(period.years, effect.rate_factor if effect else 1.0, description)
+    one_in = effect.rate_factor / outages_per_round
     subject = f"one in {short_number(one_in)} such faults" if one_in > 1.05 else "each such fault"
     return Exposure(period.years, outages_per_round, f"{subject} causes an outage in {design}")
 
