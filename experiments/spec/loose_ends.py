@@ -117,10 +117,14 @@ def find_names_of_replicas(design: DesignSpec) -> Iterator[LooseEnd]:
 
     asked = _asked_names(list(list_routes(design)))
     for name, service in design.consul.services.items():
-        is_ping = service.check is not None and service.check.script == "ping"
-        if is_ping and ("service", name) in asked and design.redis[service.of].replicas:
+        check = service.check
+        if check is None or not check.passes_on_replicas:
+            continue
+
+        if ("service", name) in asked and design.redis[service.of].replicas:
             path = "consul", "services", name, "check", "script"
-            yield LooseEnd(path, f"the check of {name} only pings Redis", "script: role-only")
+            problem = "only pings Redis" if check.script == "ping" else "passes only on replicas"
+            yield LooseEnd(path, f"the check of {name} {problem}", "script: role-only")
 
 
 def find_misplaced_names(design: DesignSpec) -> Iterator[LooseEnd]:

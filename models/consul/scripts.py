@@ -34,16 +34,22 @@ class RedisMasterCheck:
     hung Redis blocks the script until the agent's timeout.
 
     ``spec.script`` selects a variant: ``role-only`` omits condition 1, and ``yield`` fails if any
-    other host is listed. ``ping`` passes on any Redis that answers. With ``spec.exit_code`` 1, each
-    failure is a warning instead. ``resolve`` returns the answer of ``host`` for the tagged name.
+    other host is listed. ``ping`` passes on any Redis that answers, and ``replica-only`` on a
+    replica. With ``spec.exit_code`` 1, each failure is a warning instead. ``resolve`` returns the
+    answer of ``host`` for the tagged name.
     """
 
     def __init__(
         self, spec: CheckSpec, host: str, resolve: Callable[[], DnsAnswer], probe: RoleProbe
     ) -> None:
         self.script = spec.script
-        self.passing_roles = ("master", "slave") if spec.script == "ping" else ("master",)
         self.failure = spec.failure_status
+        self.results: dict[Role, CheckStatus] = {
+            "master": self.failure if spec.script == "replica-only" else "passing",
+            "slave": "passing" if spec.passes_on_replicas else self.failure,
+            "down": spec.down_status,
+            "hung": self.failure,
+        }
         self.host = host
         self.resolve = resolve
         self.probe = probe
@@ -52,8 +58,9 @@ class RedisMasterCheck:
         """Return the outcome of a run that does its DNS lookup and role check now."""
         role = self.probe()
         # The script queries DNS first, but the answer is irrelevant for a replica or a dead Redis.
-        may_pass = role in self.passing_roles or role == "hung"
-        if not may_pass or self._fails_dns_condition():
+        if role != "hung" and self.results[role] != "passing":
+            return self.results[role]
+        if self._fails_dns_condition():
             return self.failure
         return "hung" if role == "hung" else "passing"
 
@@ -63,10 +70,10 @@ class RedisMasterCheck:
 
     def resumed_result(self) -> CheckStatus:
         """Return the result of the role check, for a run that was waiting for Redis."""
-        return "passing" if self.probe() in self.passing_roles else self.failure
+        return self.results[self.probe()]
 
     def _fails_dns_condition(self) -> bool:
-        if self.script in ("role-only", "ping"):
+        if self.script not in ("three-conditions", "yield"):
             return False
 
         addresses = self.resolve().addresses

@@ -71,7 +71,9 @@ DEREGISTER_SCRIPT, REGISTER_SCRIPT = get_args(HookScript)
 
 Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
-Script = Literal["three-conditions", "role-only", "yield", "ping"]
+Script = Literal["three-conditions", "role-only", "yield", "ping", "replica-only"]
+
+_STATUS_BY_EXIT_CODE: Final[Mapping[int, Status]] = {0: "passing", 1: "warning"}
 
 # The default timeout of a script check, in all versions.
 _SCRIPT_TIMEOUT_NS = from_seconds(30)
@@ -169,7 +171,7 @@ class CheckSpec(AnyCheckSpec):
     script: Script = "three-conditions"
     """When the check passes. `role-only`: Redis is a master. `three-conditions` (the talk's
     script): in addition, Consul lists at most one master. `yield`: in addition, Consul lists no
-    other host. `ping`: Redis answers, so replicas pass too.
+    other host. `ping`: Redis answers, so replicas pass too. `replica-only`: Redis is a replica.
     """
     script_run_time: Duration = from_seconds(0.1)
     """Run time of the script after its DNS lookup and role check; typically 0.05 to 0.2 s."""
@@ -177,11 +179,27 @@ class CheckSpec(AnyCheckSpec):
     """The exit code of the script when it fails. `1` is only a warning, which stays in DNS unless
     `dns-config.only-passing` is set. Any other code is critical.
     """
+    down_exit_code: int | None = Field(default=None, ge=0, le=255)
+    """The exit code of the script while Redis refuses connections; `0` passes.
+    Default: `exit-code`
+    """
 
     @property
     def failure_status(self) -> Status:
-        """The result of a script that fails."""
-        return "warning" if self.exit_code == 1 else "critical"
+        """The result of a script that fails on a running Redis."""
+        return _STATUS_BY_EXIT_CODE.get(self.exit_code, "critical")
+
+    @property
+    def down_status(self) -> Status:
+        """The result of the script while Redis refuses connections."""
+        if self.down_exit_code is None:
+            return self.failure_status
+        return _STATUS_BY_EXIT_CODE.get(self.down_exit_code, "critical")
+
+    @property
+    def passes_on_replicas(self) -> bool:
+        """Whether a replica passes the check."""
+        return self.script in ("ping", "replica-only")
 
     def timeout_ns(self, era: Era) -> int:
         """Return the timeout of a run. Before Consul 0.7, ``timeout`` is ignored for scripts."""

@@ -191,6 +191,11 @@ CASES = {
         "repl-timeout: 30s on 192.0.2.1 (a:1), 60s on redis2 (b, default)",
         files(a="repl-timeout 30", b="replicaof 192.0.2.1 6379\nrepl-timeout 30"),
     ),
+    "dead-server-passes-the-check": Case(
+        files(consul=ROLE_CHECK.replace("master", "slave").format(" && exit 2; exit 0", "")),
+        "shop: the script exits with 0 while Redis is down",
+        files(consul=ROLE_CHECK.format(" || exit 2", "")),
+    ),
     "role-check-only-warns": Case(
         files(consul=ROLE_CHECK.format("", "")),
         "shop: the script fails with exit code 1",

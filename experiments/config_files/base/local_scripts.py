@@ -18,7 +18,18 @@ _SUFFIXES: Final = {".sh", ".bash", ".py", ".pl", ".rb"}
 
 
 def read_local_script(command: Directive, supplied: Sequence[str]) -> tuple[str, str]:
-    """Return the path of the script and its text without comments, or two empty strings.
+    """Return the path of the script and its text without comments, or two empty strings."""
+    path, text = find_local_script(command, supplied)
+    return path, strip_comments(text)
+
+
+def strip_comments(script: str) -> str:
+    """Return a script without the lines that are comments."""
+    return _COMMENT.sub("", script)
+
+
+def find_local_script(command: Directive, supplied: Sequence[str]) -> tuple[str, str]:
+    """Return the path of the script and its text, or two empty strings.
 
     The script's path is first resolved against the parent directory of ``etc``. Failing that, the
     script is looked for next to the configuration file, and then among the ``supplied`` files.
@@ -31,7 +42,7 @@ def read_local_script(command: Directive, supplied: Sequence[str]) -> tuple[str,
         nearest = _find_nearest(word, directory, supplied)
         for path in (*copies, directory / PurePath(word).name, *nearest):
             if text := _read_script(path):
-                return str(path), _COMMENT.sub("", text)
+                return str(path), text
     return "", ""
 
 

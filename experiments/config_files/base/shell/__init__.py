@@ -1,4 +1,4 @@
-"""Static evaluation of shell scripts: which files they write, and which commands they start.
+"""Static evaluation of shell scripts: their files, their commands and their exit status.
 
 Deployments write much of their configuration in entrypoints and set-up scripts. Nothing is
 executed here, and nothing is written to disk.
@@ -11,4 +11,7 @@ utilities.py     the commands that write files: cat, echo, cp and others
 sed.py           a subset of sed
 control_flow.py  conditions, loops and functions, on the syntax tree of tree-sitter-bash
 interpreter.py   ``Shell``: commands, redirections and the scripts that a script starts
+filters.py       grep, cut, awk and other filters, exact to the byte
+brackets.py      the exact status of ``[`` and ``[[``
+exit_status.py   the exit status of a health check
 """

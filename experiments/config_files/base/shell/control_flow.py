@@ -73,7 +73,8 @@ def _parser() -> Parser:
 
 
 @lru_cache(maxsize=64)
-def _parse(source: str) -> Node:
+def parse_script(source: str) -> Node:
+    """Return the syntax tree of a script."""
     return _parser().parse(f"{source}\n".encode(errors="replace")).root_node
 
 
@@ -201,7 +202,7 @@ class ControlFlow:
 
     def run(self, script: Text, arguments: Sequence[str] | None = None) -> None:
         """Evaluate a script. If ``arguments`` is None, it inherits its caller's arguments."""
-        self._enter(_parse(join_lines(script)), script, arguments)
+        self._enter(parse_script(join_lines(script)), script, arguments)
 
     def _enter(self, node: Node, script: Text, arguments: Sequence[str] | None) -> bool | None:
         """Evaluate a script or the body of a function, then restore the caller's state."""

@@ -36,7 +36,8 @@ _SUBSTITUTION: Final = (
 _IN_TEXT: Final = re.compile(_SUBSTITUTION, re.DOTALL)
 # One piece of a word: a quoted string, a substitution or a plain character.
 _IN_WORD: Final = re.compile(
-    rf"(?P<dollar>\$?)'(?P<single>[^']*)'|\"(?P<double>(?>\\.|\${_NESTED}|\$\{{[^{{}}]*\}}|[^\"])*+)\""
+    r"(?P<dollar>\$?)'(?P<single>[^']*)'"
+    rf"|\"(?P<double>(?>\\.|\${_NESTED}|`[^`]*`|\$\{{[^{{}}]*\}}|[^\"])*+)\""
     rf"|{_SUBSTITUTION}|(?P<plain>.)",
     re.DOTALL,
 )
@@ -75,8 +76,19 @@ def is_known(value: str) -> bool:
 
 
 def unescape(text: str) -> str:
-    """Replace the escape sequences for newlines and tabs, as ``echo -e`` does."""
-    return text.replace("\\n", "\n").replace("\\t", "\t")
+    """Replace the escape sequences for line ends and tabs, as ``echo -e`` does."""
+    return text.replace("\\n", "\n").replace("\\r", "\r").replace("\\t", "\t")
+
+
+def split_words(source: str, separators: str = " \t\n") -> list[str]:
+    """Split source text at the separators outside quotes and substitutions."""
+    words = [""]
+    for match in _IN_WORD.finditer(source):
+        if match[0] == "\\\n" or (match["plain"] and match["plain"] in separators):
+            words.append("")
+        else:
+            words[-1] += match[0]
+    return [word for word in words if word]
 
 
 def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] | None:
@@ -174,9 +186,17 @@ class Expander:
 
     def expand_word(self, source: str) -> str:
         """Expand a word that is not split, as in an assignment."""
-        return "".join(self._expand_parts(source)).replace(_SEPARATOR, " ").replace(_QUOTED, "")
+        return self.expand_pattern(source, quote=str)
 
-    def _expand_parts(self, source: str) -> Iterator[str]:
+    def expand_pattern(self, source: str, quote: Callable[[str], str]) -> str:
+        """Expand a word that is not split, and apply ``quote`` to its quoted parts."""
+        parts = []
+        for part in self._expand_parts(source, is_split=False):
+            text = part.replace(_SEPARATOR, " ").replace(_QUOTED, "")
+            parts.append(quote(text) if part.startswith(_QUOTED) and is_known(text) else text)
+        return "".join(parts)
+
+    def _expand_parts(self, source: str, *, is_split: bool = True) -> Iterator[str]:
         """Yield the expanded pieces of a word, marked up with ``_SEPARATOR`` and ``_QUOTED``."""
         for match in _IN_WORD.finditer(source):
             if match["single"] is not None:
@@ -188,9 +208,11 @@ class Expander:
                 yield _QUOTED + self._substitute_all(match["double"], '$`\\"')
             elif (plain := match["plain"] or match["escaped"]) is not None:
                 is_line_continuation = match[0] == "\\\n"
-                yield "" if is_line_continuation else plain
+                if not is_line_continuation:
+                    yield _QUOTED + plain if match["escaped"] else plain
             else:
-                yield re.sub(r"\s+", _SEPARATOR, self._substitute(match))
+                value = self._substitute(match)
+                yield re.sub(r"[ \t\n]+", _SEPARATOR, value) if is_split else value
 
     def expand_text(self, source: str) -> str:
         """Expand the body of a here-document."""
@@ -214,8 +236,10 @@ class Expander:
             number = self.evaluate_arithmetic(group[2:-2])
             return "${number}" if number is None else str(number)
 
-        if group or match["command"] is not None:
-            return self.output(group[1:-1] or match["command"] or "")
+        if group:
+            return self.output(group[1:-1])
+        if match["command"] is not None:
+            return self.output(re.sub(r"\\([$\\])", r"\1", match["command"]))
 
         value = self._expand_parameter(match["name"] or match["braced"] or "")
         return value if len(value) < _MAX_CHARACTERS else "${value}"
@@ -234,7 +258,7 @@ class Expander:
         if prefix == "#" and values is not None:
             is_array = index in ("@", "*") or name in "@*"
             length = len(values) if is_array else len("".join(values))
-            return str(length)
+            return str(length) if is_array or is_known("".join(values)) else "${number}"
         if prefix == "!" and values is not None:
             indices = (str(position) for position in range(len(values)))
             return _SEPARATOR.join(indices) if index else "${value}"
@@ -295,7 +319,7 @@ class Expander:
 
     def evaluate_arithmetic(self, source: str) -> int | None:
         """Evaluate integer arithmetic, with assignments such as ``i++``; None if it is unknown."""
-        source = self.expand_text(source).strip()
+        source = self.expand_text(source).strip(" \t\n")
         source = _INCREMENT.sub(r"\1\4\2\3=1", source)  # as i+=1 or i-=1
 
         if assignment := _ASSIGNMENT.fullmatch(source):
@@ -318,7 +342,7 @@ class Expander:
                 return -self._evaluate(inner)
             case ast.Name(name):
                 self.gap = self.gaps.get(name, self.gap)
-                return int(self.variables[name][0])
+                return int(self.variables[name][0].replace("\r", "?"))  # no white space to bash
             case ast.BinOp(left, action, right) | ast.Compare(left, [action], [right]):
                 operation = _OPERATORS[type(action)]
                 return int(operation(self._evaluate(left), self._evaluate(right)))

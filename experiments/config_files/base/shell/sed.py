@@ -4,7 +4,7 @@ Source: POSIX.1-2017, "sed" and "Regular Expressions".
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
@@ -60,6 +60,36 @@ def sed(shell: Shell, command: Command) -> Text | None:
             return text
         shell.write(targets[0], text or ())
     return ()
+
+
+def edit_lines(
+    lines: Sequence[str], script: str, *, extended: bool, quiet: bool
+) -> list[str] | None:
+    """Return the output of sed for a stream; None if its script is not implemented.
+
+    With ``quiet`` (``-n``), the script is one command that prints: ``2p``, ``/a/p`` or ``s/a/b/p``.
+    """
+    if quiet and (row := re.fullmatch(r"([1-9]\d{0,3})p", script)):
+        return [*lines[int(row[1]) - 1 :][:1]]
+
+    if quiet:
+        script = re.sub(r"^(/[^/]*/) *p$", r"\1s/^//p", script)
+        edit = _EDIT.fullmatch(script.removesuffix("p"))
+        if edit is None or not edit["delimiter"] or not script.endswith("p"):
+            return None
+
+        script = edit[0]
+        for source in (edit["address"] or "", edit["old"]):
+            pattern = compile_pattern(source, extended=extended)
+            lines = [line for line in lines if pattern and pattern.search(line)]
+    if not _is_supported(script, "", extended=extended):
+        return None
+
+    mark = Mark("", 1, 1)
+    text = tuple(Span(line, mark) for line in lines)
+    for edit in _EDIT.finditer(script):
+        text = tuple(_apply_edit(text, edit, mark, extended=extended))
+    return [line.text for line in text]
 
 
 def _is_supported(script: str, flags: str, *, extended: bool) -> bool:

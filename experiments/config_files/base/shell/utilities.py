@@ -133,8 +133,8 @@ def _echo(shell: Shell, command: Command) -> Text:
     return lines_at(text, attach_gap(command.mark, gap))
 
 
-def _printf(shell: Shell, command: Command) -> Text | None:
-    pattern, *values = command.arguments or [""]
+def format_values(pattern: str, values: Sequence[str]) -> str | None:
+    """Return the output of ``printf``; None if its format is not implemented."""
     if re.search(r"%[^sdb]", pattern):
         return None
 
@@ -144,6 +144,14 @@ def _printf(shell: Shell, command: Command) -> Text | None:
     for start in range(0, max(len(values), 1), max(len(prefixes), 1)):
         remaining = iter(values[start:])
         text += "".join(prefix + next(remaining, "") for prefix in prefixes) + ending
+    return text
+
+
+def _printf(shell: Shell, command: Command) -> Text | None:
+    pattern, *values = command.arguments or [""]
+    text = format_values(pattern, values)
+    if text is None:
+        return None
 
     lacks_newline = not text.endswith("\n") and "\n" not in text.strip()
     gap = command.mark.gap

@@ -20,6 +20,7 @@ from sengu.experiments.config_files.programs.application.reader import (
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES, CONSUL_SCRIPTS
 from sengu.experiments.config_files.programs.consul.services import (
     CONSUL_NAME,
+    Registration,
     find_service_with_replicas,
     list_unchecked_lookups,
     registrations,
@@ -126,13 +127,13 @@ def forwarder_misses_consul(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Clients write to a Consul name that lists the replicas too",
-    happens="The service's check only tests that a server answers. A new connection may go to a "
-    "replica, which refuses every write, even when nothing has failed.",
+    happens="Replicas pass the service's check. A new connection may go to a replica, even when "
+    "nothing has failed, and its writes then never reach the master.",
     source=_CONSUL_DNS,
     effect="simulated",
 )
 def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
-    """Find the services to which clients write, and whose checks are pings or TCP connections."""
+    """Find the services to which clients write, and whose checks a replica passes."""
     yield from _find_in_design(deployment, "replicas", "error")
     configs = deployment.of(CONSUL_FILES)
     if not configs:
@@ -142,7 +143,8 @@ def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
     instead = "a script check that exits with 2 unless the server is the master"
     for lookup in list_unchecked_lookups(inventory, configs):
         if service := find_service_with_replicas(inventory, configs, lookup):
-            values = f"{service.name}: no check tests the role, so {lookup} lists every server"
+            listed = "no master" if service.lists_only_replicas else "every server"
+            values = f"{_describe_checks(service)}, so {lookup} lists {listed}"
             yield Breach(service.checks[0].mark, values, instead)
 
     for kind, blocks in STORE_BLOCKS.items():
@@ -152,8 +154,18 @@ def replicas_pass_the_check(deployment: Deployment) -> Iterator[Breach]:
         for store in replicated_stores:
             for connection in list_writers(deployment, kind):
                 if service := find_replica_service(inventory, connection, store):
-                    values = f"{service.name}: no check tests the role, and a client writes to it"
+                    values = f"{_describe_checks(service)}, and a client writes to it"
                     yield Breach(service.checks[0].mark, values, instead)
+
+
+def _describe_checks(service: Registration) -> str:
+    """Return why replicas pass the checks of a service."""
+    if service.lists_only_replicas:
+        return f"{service.name}: only replicas pass the check"
+    for _, script in service.scripts:
+        if script.asks_role:
+            return f"{service.name}: {script.file or 'the script'} exits with 0 on a replica too"
+    return f"{service.name}: no check tests the role"
 
 
 @rule(

@@ -30,6 +30,12 @@ def answering_agents(configs: Sequence[Config]) -> list[AgentFiles]:
     return beside_applications or clients or agents
 
 
+def ignores_warnings(configs: Sequence[Config]) -> bool:
+    """Return whether each agent that answers DNS queries has ``only_passing``."""
+    agents = answering_agents(configs)
+    return all(is_enabled(last_option(files, "dns_config", "only_passing")) for files in agents)
+
+
 def _has_role_check(files: AgentFiles) -> bool:
     return any(registration.find_role_check() for registration in registrations(files))
 

@@ -55,6 +55,7 @@ class _ConsulRenderer(Renderer):
         "external-nodes": "the master, {value}, is registered as the node {key}, without an agent "
         "(PUT /v1/catalog/register)",
         "exit-code": "the script of the check exits with {value} when it fails",
+        "down-exit-code": "the script of the check exits with {value} when Redis is down",
         "script": "the script of the check is the variant {value} of docs/models/consul.md",
     }
     title = "Consul"

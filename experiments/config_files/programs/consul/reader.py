@@ -31,6 +31,7 @@ from sengu.experiments.config_files.programs.consul.agents import (
     AgentFiles,
     answering_agents,
     group_by_agent,
+    ignores_warnings,
     last_option,
 )
 from sengu.experiments.config_files.programs.consul.datacenters import group_by_datacenter
@@ -80,7 +81,8 @@ def _add(draft: Draft) -> None:
     answering = answering_agents(configs)
     dns_configs = [config for config in configs if any(config in files for files in answering)]
     ttls = _list_settings(draft, answering, "dns_config", "service_ttl")
-    services = draft_services(draft, all_configs, ttls)
+    only_passing = ignores_warnings(configs)
+    services = draft_services(draft, all_configs, ttls, only_passing=only_passing)
     _leave_out_failing_agents(draft)
 
     servers = draft.groups["consul", ""].listed
@@ -366,7 +368,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     lines.append(writer.line(dns_path, "dns_config", inside=dns_config))
 
     for name, service in consul.services.items():
-        if service.check is not None and service.check.script != "ping":
+        if service.check is not None and not service.check.passes_on_replicas:
             lines.append(_write_service(writer, name, service.check))
 
     yield writer.config(CONSUL_FILES, ["consul"], lines)
@@ -377,7 +379,11 @@ def _write_service(writer: DesignFileBuilder, name: str, check: CheckSpec) -> Di
     """Return the definition of a Redis master's service, with the settings that rules inspect."""
     path = ["consul", "services", name, "check"]
     script = f"redis-cli role | grep master || exit {check.exit_code}"
-    lines = [writer.line([*path, "exit-code"], "script", script)]
+    key = "exit-code"
+    if check.down_exit_code is not None:
+        script = f"redis-cli ping || exit {check.down_exit_code}; {script}"
+        key = "exit-code" if check.exit_code == 1 else "down-exit-code"
+    lines = [writer.line([*path, key], "script", script)]
 
     if check.deregister_critical_service_after:
         key = "deregister-critical-service-after"

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.directives import Directive
@@ -18,12 +18,15 @@ from sengu.experiments.config_files.programs.consul.agents import (
 )
 from sengu.experiments.config_files.programs.consul.datacenters import read_datacenter
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
+from sengu.experiments.config_files.programs.consul.scripts import PASSING, WARNING, CheckScript
 from sengu.experiments.config_files.programs.consul.services import registrations
 
 if TYPE_CHECKING:
+    from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
 
 _SOURCE: Final = "https://github.com/hashicorp/consul/blob/v1.19.2/agent"
+_LISTS_DEAD_SERVERS: Final = "Consul's DNS lists dead servers as the master"
 _SAVED_CLUSTERS_WARNING: Final = (
     "servers that have run hold separate data; back each up first, and afterwards check that "
     "consul operator raft list-peers lists all servers on each"
@@ -54,7 +57,7 @@ def duration_without_unit(deployment: Deployment) -> Iterator[Breach]:
     "error",
     "Consul's DNS lists replicas and dead servers as the master",
     happens="Exit code 1 is only a warning, and an instance with a warning stays in DNS. Clients "
-    "connect to any Redis server, even when nothing has failed.",
+    "connect to any server on which the script exits with 1.",
     source=f"{_SOURCE}/checks/check.go",
     effect="simulated",
 )
@@ -66,19 +69,45 @@ def role_check_only_warns(deployment: Deployment) -> Iterator[Breach]:
     if all(is_enabled(line) or not is_filled_in(line) for line in options):
         return
 
-    for registration in registrations(configs):
-        role_check = registration.find_role_check()
-        if role_check is None:
-            continue
-
-        _, script = role_check
-        if script.exit_code == 1:
-            values = f"{registration.name}: {script.file or 'the script'} fails with exit code 1"
-            instead = (
-                "exit 2 in the script, or only_passing = true in dns_config "
-                "of every agent that answers DNS queries"
+    instead = (
+        "exit 2 in the script, or only_passing = true in dns_config "
+        "of every agent that answers DNS queries"
+    )
+    for service, script in _list_role_scripts(configs):
+        name = f"{service}: {script.file or 'the script'}"
+        if script.exit_code == WARNING:
+            spares_dead = (script.down_exit_code or WARNING) != WARNING
+            title = "Consul's DNS lists replicas as the master" if spares_dead else ""
+            yield Breach(
+                script.command.mark, f"{name} fails with exit code 1", instead, title=title
             )
+        elif script.kind and script.down_exit_code == WARNING:
+            values = f"{name} exits with 1 while Redis is down"
+            yield Breach(script.command.mark, values, instead, title=_LISTS_DEAD_SERVERS)
+
+
+@rule(
+    "error",
+    _LISTS_DEAD_SERVERS,
+    happens="The check only rejects replicas, so it passes when Redis does not answer. Until that "
+    "server is restarted, some new connections go to it and fail.",
+    source=f"{_SOURCE}/checks/check.go",
+    effect="simulated",
+)
+def dead_server_passes_the_check(deployment: Deployment) -> Iterator[Breach]:
+    """Find role checks that exit with 0 while Redis refuses connections."""
+    for service, script in _list_role_scripts(deployment.of(CONSUL_FILES)):
+        if script.kind and script.down_exit_code == PASSING:
+            values = f"{service}: {script.file or 'the script'} exits with 0 while Redis is down"
+            instead = "a script that exits with 2 unless the server answers that it is the master"
             yield Breach(script.command.mark, values, instead)
+
+
+def _list_role_scripts(configs: Sequence[Config]) -> Iterator[tuple[str, CheckScript]]:
+    """Yield the name and the script of each service that publishes a Redis master."""
+    for registration in registrations(configs):
+        if role_check := registration.find_role_check():
+            yield registration.name, role_check[1]
 
 
 @rule(
@@ -102,7 +131,7 @@ def replica_deregistered(deployment: Deployment) -> Iterator[Breach]:
             continue
 
         # Exit code 1 is only a warning, which never deregisters a service.
-        if script.exit_code != 1:
+        if script.exit_code != WARNING:
             values = f"{registration.name}: {' '.join(line.words)}"
             yield Breach(line.mark, values, "no deregister_critical_service_after here")
 

@@ -16,7 +16,15 @@ from sengu.experiments.config_files.base.hosts import host_of, own_aliases
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.values import is_enabled, read_int
-from sengu.experiments.config_files.programs.consul.scripts import MASTER, CheckScript, read_script
+from sengu.experiments.config_files.programs.consul.redis_stub import LocalServer
+from sengu.experiments.config_files.programs.consul.scripts import (
+    CRITICAL,
+    MASTER,
+    PASSING,
+    WARNING,
+    CheckScript,
+    read_script,
+)
 from sengu.models.base.spec.assumed import PAGE
 from sengu.models.base.spec.sourced import ASSUMED, Sourced, as_name
 
@@ -84,41 +92,66 @@ class Registration(NamedTuple):
     @property
     def scripts(self) -> list[tuple[Directive, CheckScript]]:
         """The script checks, each with its script."""
+        aliases = next(own_aliases(self.config))
+        hosts = (*aliases.names, *aliases.addresses, self.service.text("address"))
+        port = self.service.text("port")
+        server = LocalServer(hosts, port if port.isdecimal() else "")
+
         scripts = []
         for check in self.checks:
             for command in script_commands(check):
-                scripts.append((check, read_script(command, self.config.scripts)))
+                scripts.append((check, read_script(command, self.config.scripts, server)))
         return scripts
 
     @property
     def is_meant_for_master(self) -> bool:
         """Whether its name, a tag or the name of a check's script says "master"."""
         script_names = [script.file for _, script in self.scripts]
-        return any(MASTER.search(name) for name in (self.lookup, *script_names))
+        says_master = any(MASTER.search(name) for name in (self.lookup, *script_names))
+        return says_master and not self._is_meant_for_replicas
 
     @property
-    def ignores_role(self) -> bool:
-        """Whether it has checks, and all of them only test that the server answers."""
+    def _is_meant_for_replicas(self) -> bool:
+        return bool(_REPLICA.search(self.labels)) and not MASTER.search(self.labels)
+
+    @property
+    def lists_replicas(self) -> bool:
+        """Whether it has checks, and a replica passes all of them."""
         if not self.checks:
             return False
-        pings = [check for check, script in self.scripts if script.is_ping]
-        return all(check in pings or check.last("tcp") for check in self.checks)
+        passed = [check for check, script in self.scripts if script.passes_on_replicas]
+        return all(check in passed or check.last("tcp") for check in self.checks)
+
+    @property
+    def lists_only_replicas(self) -> bool:
+        """Whether replicas pass all its checks, and the master fails one."""
+        kinds = [script.kind for _, script in self.scripts]
+        return self.lists_replicas and "replica-only" in kinds
 
     def find_role_check(self, store: str = "") -> tuple[Directive, CheckScript] | None:
         """Return the check that passes only on a Redis master, as its script or labels suggest."""
-        is_for_replicas = _REPLICA.search(self.labels) and not MASTER.search(self.labels)
-        if is_for_replicas:
+        if self._is_meant_for_replicas:
             return None
 
         understood_first = sorted(self.scripts, key=lambda pair: not pair[1].kind)
         for check, script in understood_first:
-            if script.is_ping:
+            if script.passes_on_replicas:
                 continue
             hints = f"{self.labels} {script.hints}"
             is_redis = self.name == store or _REDIS.search(hints)
-            if is_redis and MASTER.search(hints):
-                return check, script
+            if script.kind or (is_redis and MASTER.search(hints)):
+                return check, self._add_other_checks(check, script)
         return None
+
+    def _add_other_checks(self, role_check: Directive, script: CheckScript) -> CheckScript:
+        """Return a role check's script with the worst result of all checks on a dead server."""
+        down_codes = {check: other.down_exit_code for check, other in self.scripts}
+        for check in self.checks:
+            if check != role_check:
+                script = script.with_other_check(
+                    CRITICAL if check.last("tcp") else down_codes.get(check)
+                )
+        return script
 
 
 def registrations(configs: Sequence[Config]) -> Iterator[Registration]:
@@ -157,7 +190,7 @@ def find_service_with_replicas(
     may_be_only_on_master = len(copies) == 1 and MASTER.search(name)
     if may_be_only_on_master and not _is_on_every_server(inventory, copies[0].config):
         return None
-    return next((copy for copy in copies if copy.ignores_role), None)
+    return next((copy for copy in copies if copy.lists_replicas), None)
 
 
 def list_unchecked_lookups(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
@@ -180,7 +213,7 @@ def list_unchecked_lookups(inventory: Inventory, configs: Sequence[Config]) -> l
         others_with_role_check = with_role_check - {service.name}
         if not _is_redis_server(service, stores) or others_with_role_check:
             continue
-        if service.ignores_role and service.is_meant_for_master:
+        if service.lists_replicas and service.is_meant_for_master:
             lookups.append(service.lookup)
     return list(dict.fromkeys(lookups))
 
@@ -223,10 +256,11 @@ def script_commands(root: Directive) -> Iterator[Directive]:
 
 
 def draft_services(
-    draft: Draft, configs: Sequence[Config], ttls: Sequence[ServerSettings]
+    draft: Draft, configs: Sequence[Config], ttls: Sequence[ServerSettings], *, only_passing: bool
 ) -> dict[str, Any]:
     """Return the ``services`` block. ``ttls`` has the ``service_ttl`` entries of each agent.
 
+    ``only_passing`` says that DNS omits instances with a warning.
     If the files have no service, data store or proxied application, a service ``web`` is assumed.
     """
     services = _draft_ping_service(draft, configs, ttls)
@@ -240,7 +274,9 @@ def draft_services(
         if check:
             service = _draft_application_service(draft, registration, check, configs)
         else:
-            master_service = _build_redis_master_service(draft, registration, services)
+            master_service = _build_redis_master_service(
+                draft, registration, services, only_passing=only_passing
+            )
             if master_service is None:
                 continue
             check, service = master_service
@@ -279,7 +315,7 @@ def _draft_application_service(
 def _draft_ping_service(
     draft: Draft, configs: Sequence[Config], ttls: Sequence[ServerSettings]
 ) -> dict[str, Any]:
-    """Return the service to which clients write, if every Redis server passes its check."""
+    """Return the service to which clients write, if the Redis replicas pass its check."""
     assumed = list_unchecked_lookups(draft, configs)
     addresses = assumed or [*writer.hosts for writer in draft.writers("redis")]
     registration = _find_redis_with_replicas(draft, configs, addresses)
@@ -295,11 +331,16 @@ def _draft_ping_service(
     origin = draft.origin(*check.each("script"), *check.each("args"), *check.each("tcp"))
 
     copies = _copies(draft, registration)
-    checks = [(copy, copy.checks[0]) for copy in copies if copy.ignores_role]
+    checks = [(copy, copy.checks[0]) for copy in copies if copy.lists_replicas]
     if len(checks) < len(copies):
         draft.uncertain.append(f"that no check of {name} tests the role, as in {origin}")
 
-    options = _check_options(draft, checks) | {"script": Sourced("ping", origin)}
+    kind = "replica-only" if registration.lists_only_replicas else "ping"
+    options = _check_options(draft, checks) | {"script": Sourced(kind, origin)}
+    for _, script in registration.scripts:
+        if script.kind == "replica-only" and script.exit_code == WARNING:
+            options["exit-code"] = Sourced(WARNING, origin)
+
     service = _build_redis_service(draft, registration, store, options)
     return {name: service | _service_ttl(draft, name, ttls)}
 
@@ -431,7 +472,7 @@ class _RoleCheck(NamedTuple):
 
 
 def _build_redis_master_service(
-    draft: Draft, registration: Registration, services: dict[str, Any]
+    draft: Draft, registration: Registration, services: dict[str, Any], *, only_passing: bool
 ) -> tuple[Directive, dict[str, Any]] | None:
     """Return the check and the block of a service whose script passes only on the Redis master."""
     store = _choose_store(draft, registration.name)
@@ -445,21 +486,26 @@ def _build_redis_master_service(
             check, script = found
             role_checks.append(_RoleCheck(copy, check, script))
 
-    chosen = _choose_role_check(draft, registration.name, role_checks)
+    chosen = _choose_role_check(draft, registration.name, role_checks, only_passing=only_passing)
+    for _, _, script in role_checks:
+        _report_script_guesses(draft, script, only_passing=only_passing)
+
     checks = [(copy, check) for copy, check, _ in role_checks]
     options = _check_options(draft, checks) | _describe_script(draft, chosen.script)
     return chosen.check, _build_redis_service(draft, registration, store, options)
 
 
-def _choose_role_check(draft: Draft, service: str, checks: Sequence[_RoleCheck]) -> _RoleCheck:
+def _choose_role_check(
+    draft: Draft, service: str, checks: Sequence[_RoleCheck], *, only_passing: bool
+) -> _RoleCheck:
     """Return the check to simulate on all hosts, preferably one whose script is understood."""
     understood = [check for check in checks if check.script.kind and check.script.exit_code]
     candidates = understood or checks[:1]
 
     settings = []
     for registration, _, script in candidates:
-        replica_status = "warning" if script.exit_code == 1 else "critical"
-        text = f"{script.kind} (a replica is {replica_status})"
+        only_warns = script.exit_code == WARNING and not only_passing
+        text = f"{script.kind} (a replica is {'warning' if only_warns else 'critical'})"
         server = draft.server_settings(registration.config, ())
         settings.append(Setting(server, text, text, script.command))
 
@@ -492,23 +538,61 @@ def _build_redis_service(
 
 
 def _describe_script(draft: Draft, script: CheckScript) -> dict[str, Sourced]:
-    """Return the options of the simulated script, and report what had to be guessed."""
+    """Return the options of the simulated script."""
     origin = script.file or draft.place(script.command)
     if script.kind:
         options = {"script": Sourced(script.kind, origin)}
     else:
-        place = draft.place(script.command)
-        draft.decisive.append(f"that the check at {place} passes only on the master")
-        reason = "is not understood" if script.file else "was not provided"
+        is_provided = script.file or script.codes.asks_redis
+        reason = "is not understood" if is_provided else "was not provided"
         options = {"script": Sourced("role-only", f"{ASSUMED}, as the script {reason}")}
 
-    if script.exit_code == 1:
-        options["exit-code"] = Sourced(1, origin)
-    elif script.exit_code is None and (script.kind or script.file):
+    code = WARNING if script.exit_code == WARNING else CRITICAL
+    if code == WARNING:
+        options["exit-code"] = Sourced(code, origin)
+
+    down_code = script.down_exit_code
+    if script.kind and down_code is not None and min(down_code, CRITICAL) != code:
+        options["down-exit-code"] = Sourced(down_code, origin)
+    return options
+
+
+def _report_script_guesses(draft: Draft, script: CheckScript, *, only_passing: bool) -> None:
+    """Report what a script's exit codes leave open. With ``only_passing``, 1 is as good as 2."""
+    place = draft.place(script.command)
+    if not script.kind:
+        doubt = _explain_doubt(draft, script)
+        draft.decisive.append(f"that the check at {place} passes only on the master{doubt}")
+        return
+
+    origin = script.file or place
+    dead_codes = script.codes.dead
+    if script.exit_code is None and not only_passing:
         draft.decisive.append(
             f"that {origin} exits with 2 on a replica (exit code 1 would keep the replica in DNS)"
         )
-    return options
+    is_harmless = only_passing and not dead_codes & {PASSING, None}
+    if script.down_exit_code is None and not is_harmless:
+        doubt = _explain_doubt(draft, script)
+        draft.decisive.append(f"that {origin} exits with 2 while Redis is down{doubt}")
+
+
+def _explain_doubt(draft: Draft, script: CheckScript) -> str:
+    """Return why a script is not understood, in parentheses; empty if it was not provided."""
+    codes = script.codes
+    if not script.file and not codes.asks_redis:
+        return ""
+    if codes.unknown:
+        return f" (sengu cannot evaluate {draft.label(codes.unknown.source)}:{codes.unknown.line})"
+
+    def join(statuses: frozenset[int | None]) -> str:
+        return " or ".join(sorted(map(str, statuses)))
+
+    on_replica = join(codes.replica | codes.orphaned_replica)
+    return (
+        f" ({script.file or 'its script'} exits with {join(codes.master)} on a master, "
+        f"and with {on_replica} on a replica)"
+    )
 
 
 def _report_disabled_scripts(draft: Draft, check: Directive, configs: Sequence[Config]) -> None:

@@ -227,6 +227,7 @@ ELSEWHERE = {
     "servers-differ",  # test_config_drift.py
     "master-name-on-replica",  # test_loose_ends.py
     "replicas-pass-the-check",  # test_drafted_mistakes.py
+    "dead-server-passes-the-check",  # test_check_scripts.py
     # test_draft_agreement.py
     *("role-check-only-warns", "replica-deregistered"),
     "promoted-slave-stays-read-only",  # test_design_findings.py
