@@ -256,7 +256,7 @@ def _mysql_version(context: BlockContext) -> str | None:
 
 def _monitor_version(context: BlockContext) -> str | None:
     mysql_version = str(_monitored_group(context).get("version"))
-    return "1.6.5" if mysql_version == "5.7" else None
+    return "1.6.5" if mysql_version.startswith("5.7") else None
 
 
 # Consul, HAProxy and keepalived ---------------------------------------------------------------

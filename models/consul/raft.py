@@ -1,11 +1,14 @@
 """Consul servers: Raft elections, leadership, and stale state without a leader.
 
 Source: ``raft.go`` of hashicorp/raft (``runFollower``, ``runCandidate``, ``electSelf``,
-``requestVote``). Neither era has pre-vote, so a server that returns from a partition disrupts the
+``requestVote``). Before Consul 1.20.2, a server that returns from a partition disrupts the
 cluster. It has raised its term at each failed election; the leader sees that term and steps down,
 and the returning server cannot win with its older log. In measurements, the leader steps down 0.6 s
 after a partition of up to a minute heals, and 5 s (at most 13 s) after a longer one
 (``raft_cuts.csv`` in ``tests/fidelity/data/own``). The model always takes 0.2 s.
+
+Later versions hold a pre-vote (``preElectSelf`` and ``requestPreVote`` of raft 1.7). A candidate
+then raises its term only if a majority would vote for it, so a returning server just follows.
 
 The quorum counts voters only. A server that leaves gracefully loses its vote, and with autopilot so
 does a dead one (``autopilot.py``).
@@ -77,6 +80,7 @@ class Server(Entity):
     network: Final[Network]
     catalogue: Final[Catalogue]
     era: Final[Era]
+    has_pre_vote: Final[bool]
     heartbeat_timeout_ns: Final[int]
     heartbeat_timeout: Final[Alarm]
     election_timer: Final[Ticker]
@@ -107,6 +111,7 @@ class Server(Entity):
         super().__init__(kernel, f"consul/server/{process.host.name}")
         multiplier = spec.multiplier
         self.era = spec.simulated_era
+        self.has_pre_vote = spec.has_pre_vote
         self.host = process.host.name
         self.process = process
         self.network = network
@@ -309,7 +314,7 @@ class Server(Entity):
     def _count_failed_elections(self) -> None:
         """Raise the term by one for each failed election that is not counted yet."""
         since_ns = self.cannot_win_since_ns
-        if since_ns < 0:
+        if since_ns < 0 or self.has_pre_vote:
             return
 
         now = self.kernel.now
@@ -327,6 +332,9 @@ class Server(Entity):
             return
 
         self.role = "candidate"
+        if self.has_pre_vote and not self._hold_pre_vote():
+            return
+
         self.term += 1
         votes = 1  # its own
         highest_term = self.term
@@ -351,6 +359,18 @@ class Server(Entity):
             self.role = "follower"
         elif self.suffrage == "voter" and votes >= self.majority:
             self.lead()
+
+    def _hold_pre_vote(self) -> bool:
+        """Return whether a majority would vote for this server. Their terms stay as they are."""
+        voters = [other for other in self.others if self._may_get_vote_from(other)]
+        highest_term = max((other.term for other in voters), default=0)
+        if highest_term > self.term + 1:
+            self.term = highest_term
+            self.role = "follower"
+            return False
+
+        promises = sum(1 for other in voters if self.index >= other.index)
+        return promises + 1 >= self.majority
 
     def _is_disk_too_slow(self) -> bool:
         return self.process.host.fsync_ns > self.heartbeat_timeout_ns

@@ -30,7 +30,7 @@ from sengu.sim.clock import from_seconds
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-RELEASES: Final = Releases("Consul", {}, oldest="0.5.2", newest="1.19.2")
+RELEASES: Final = Releases("Consul", {}, oldest="0.5.2", newest="1.22.7")
 
 # Version boundaries, from the tags of hashicorp/consul. 0.7.0 introduced ``raft_multiplier``, stale
 # DNS reads, the 7 s hold of RPCs, script timeouts, Lifeguard and ``leave_on_terminate`` on clients.
@@ -45,6 +45,8 @@ STALE_READS_NEED_CONTACT: Final = RELEASES.since("1.2.3")
 # In earlier versions, autopilot started and stopped with the leadership (consul pull request
 # 12617).
 AUTOPILOT_ON_FOLLOWERS: Final = RELEASES.since("1.12.0")
+# Raft 1.7.0, whose pre-vote is on by default (consul pull request 21758).
+_PRE_VOTE: Final = RELEASES.since("1.20.2")
 # The first release that has each option, from Consul's changelog.
 FIRST_RELEASE: Final = {
     "deregister_critical_service_after": "0.7.0",
@@ -52,6 +54,7 @@ FIRST_RELEASE: Final = {
     "success_before_passing": "1.7.0",
     "failures_before_critical": "1.7.0",
     "failures_before_warning": "1.11.0",
+    "raft_prevote_disabled": "1.20.2",
 }
 
 TEMPLATE_HINT: Final = (
@@ -333,14 +336,17 @@ class ConsulSpec(StrictModel):
 
     kind: ClassVar[str] = "consul"
     short_form: ClassVar[tuple[str, ...] | None] = ("servers",)
-    version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = RELEASES.newest
+    version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = "1.19.2"
     """The Consul version, which determines the defaults and all timers that are not configurable.
     Versions before 0.7 behave like `0.5.2`, the version of the talk, and later ones like `1.19.2`.
+    Since 1.20.2, a server that returns from a partition does not depose the leader.
     """
     servers: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
     """The hosts that run a Consul server. All other hosts run a client agent."""
     raft_multiplier: int | None = Field(default=None, ge=1, le=10)
     """Multiplier of all Raft timers. Default: `1` before 0.7, else `5`"""
+    raft_prevote_disabled: YesNo = False
+    """Start elections without a pre-vote, as all earlier versions do. Needs Consul 1.20.2."""
     datacenter: Name = "dc1"
     """The datacenter, which is part of every DNS name."""
     gossip: GossipSpec = GossipSpec()
@@ -381,7 +387,10 @@ class ConsulSpec(StrictModel):
     @model_validator(mode="after")
     def _require_releases(self) -> ConsulSpec:
         """Raise FieldError for an option that this version of Consul lacks."""
-        blocks: dict[Place, StrictModel | None] = {("dns-config", "soa"): self.dns_config.soa}
+        blocks: dict[Place, StrictModel | None] = {
+            (): self,
+            ("dns-config", "soa"): self.dns_config.soa,
+        }
         for name, service in self.services.items():
             blocks["services", name, "check"] = service.check
             blocks["services", name, "http-check"] = service.http_check
@@ -406,6 +415,11 @@ class ConsulSpec(StrictModel):
         if self.raft_multiplier is not None:
             return self.raft_multiplier
         return 1 if self.simulated_era == "2015" else 5
+
+    @property
+    def has_pre_vote(self) -> bool:
+        """Whether a candidate raises its term only after a majority has promised to vote for it."""
+        return _PRE_VOTE.applies_to(self.version) and not self.raft_prevote_disabled
 
     @property
     def allows_stale(self) -> bool:

@@ -10,9 +10,10 @@ larger database.
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
-from pydantic import Field
+from pydantic import BeforeValidator, Field
 
 from sengu.models.base.spec.base import (
+    RELEASE_SCHEMA,
     DistributionField,
     Duration,
     Name,
@@ -22,8 +23,10 @@ from sengu.models.base.spec.base import (
     YesNo,
 )
 from sengu.models.base.spec.blocks import Place, require_distinct_hosts, require_server
+from sengu.models.base.spec.remarks import warn_once
 from sengu.models.base.system import PlacedProgram
 from sengu.models.group_replication.system import GROUP_REPLICATION
+from sengu.models.mysql.versions import read_version
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Uniform
 
@@ -38,6 +41,14 @@ Consistency = Literal[
 Weight = Annotated[int, Field(ge=0, le=100)]
 
 _DEFAULT_WEIGHT: Final = 50
+
+
+def _read_version(value: object) -> str:
+    series = read_version(value)
+    if series == "5.7":
+        warn_once(f"Group Replication of MySQL {value} is simulated as 8.0")
+        return "8.0"
+    return series
 
 
 class GroupReplicationSpec(StrictModel):
@@ -70,8 +81,9 @@ class GroupReplicationSpec(StrictModel):
     }
     members: tuple[Name, ...] = Field(min_length=1, max_length=9, examples=[["a", "b", "c"]])
     """The hosts of the members, at most 9. The first is the initial primary."""
-    version: Version = "8.4"
+    version: Annotated[Version, BeforeValidator(_read_version), RELEASE_SCHEMA] = "8.4"
     """The MySQL version, which determines some of the defaults below. `8.0` means 8.0.21 and later.
+    Any release since 8.1, such as `9.4`, is simulated as `8.4`.
     """
     group_replication_member_expel_timeout: Duration = from_seconds(5)
     """Maximum time that a suspected member may stay unresponsive before it is expelled. A member is

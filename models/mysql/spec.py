@@ -5,11 +5,12 @@ distributions are not MySQL options; they describe durations in the model.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, ClassVar, Final, Literal
+from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
-from pydantic import Field, model_validator
+from pydantic import BeforeValidator, Field, model_validator
 
 from sengu.models.base.spec.base import (
+    RELEASE_SCHEMA,
     DistributionField,
     FieldError,
     Name,
@@ -23,7 +24,7 @@ from sengu.models.base.spec.blocks import Place, listed, require_distinct_hosts
 from sengu.models.base.system import PlacedProgram
 from sengu.models.consul.spec import HooksSpec
 from sengu.models.mysql.system import MYSQL
-from sengu.models.mysql.versions import Version, default_net_timeout_s
+from sengu.models.mysql.versions import Version, default_net_timeout_s, read_version
 from sengu.sim.clock import from_seconds
 from sengu.sim.distributions import Distribution, Lognormal, Mixture, Uniform
 
@@ -99,8 +100,10 @@ class MySqlSpec(StrictModel):
         "rpl-semi-sync-master-wait-no-slave",
     )
 
-    version: Version = "5.6"
-    """The MySQL version, which determines some of the defaults."""
+    version: Annotated[Version, BeforeValidator(read_version), RELEASE_SCHEMA] = "5.6"
+    """The MySQL release, such as `8.4.5`, which determines some of the defaults. It is simulated as
+    `5.6`, `5.7`, `8.0` or, since 8.1, as `8.4`.
+    """
     gtid_mode: YesNo = False
     """Use global transaction IDs, which mysqlfailover and Orchestrator require."""
     rpl_user: YesNo = True

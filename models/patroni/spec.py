@@ -162,7 +162,9 @@ class PatroniSpec(StrictModel):
     synchronous_node_count: int = Field(default=1, ge=1)
     """The number of standbys that a commit waits for in synchronous mode."""
     synchronous_mode_strict: YesNo = False
-    """Block writes while there is no synchronous standby."""
+    """Block writes while there is no synchronous standby. Before 5.0, any streaming standby then
+    acknowledges them, even one with `nosync`.
+    """
     failsafe_mode: YesNo = False
     """Keep the primary running without the DCS, as long as it can reach all members."""
     pause: YesNo = False

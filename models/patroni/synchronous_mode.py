@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.patroni.cluster import Cluster, Sync
-from sengu.models.patroni.versions import CHECKS_STANDBY_NAMES
+from sengu.models.patroni.versions import CHECKS_STANDBY_NAMES, STRICT_KEEPS_STANDBYS
 from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 _TAKES_EFFECT_NS: Final = from_seconds(2)
 _ANY: Final = ("*",)
+_NOBODY: Final = ("__patroni_strict_sync_replica_placeholder__",)
 
 
 class SynchronousMode:
@@ -85,11 +86,24 @@ class SynchronousMode:
         )
         return tuple(sorted(ranked[: self.patroni.spec.synchronous_node_count]))
 
+    @property
+    def _keeps_standbys(self) -> bool:
+        """Whether standbys stay in the ``sync`` key until others can replace them."""
+        spec = self.patroni.spec
+        return spec.synchronous_mode_strict and STRICT_KEEPS_STANDBYS.applies_to(spec.version)
+
+    def _is_stranded(self, cluster: Cluster) -> bool:
+        """Return whether this leader has no eligible standby, and so keeps its ``sync`` key."""
+        is_own_key = cluster.sync.leader == self.patroni.name
+        return self._keeps_standbys and is_own_key and not self.pick_standbys(cluster)
+
     def is_settled(self, cluster: Cluster) -> bool:
         """Return whether the leader's next cycle would leave the synchronous standbys unchanged."""
         patroni = self.patroni
         if not patroni.spec.synchronous_mode:
             return True
+        if self._is_stranded(cluster):
+            return self._is_applied(cluster.sync)
         wanted = self._sync_key_for(self.pick_standbys(cluster))
         checks_postgresql = CHECKS_STANDBY_NAMES.applies_to(patroni.spec.version)
         return cluster.sync == wanted and (not checks_postgresql or self._is_applied(wanted))
@@ -97,13 +111,16 @@ class SynchronousMode:
     def _standby_names(self, standbys: tuple[str, ...]) -> tuple[str, ...]:
         """Return ``synchronous_standby_names`` for these members."""
         if not standbys and self.patroni.spec.synchronous_mode_strict:
-            return _ANY
+            return _NOBODY if self._keeps_standbys else _ANY
         return tuple(self.patroni.members[name].server.address for name in standbys)
 
     def process(self, cluster: Cluster) -> Work[None]:
         """Switch to better synchronous standbys, if there are any."""
         patroni = self.patroni
         if not patroni.spec.synchronous_mode or self.is_settled(cluster):
+            return
+        if self._is_stranded(cluster):
+            self._apply(cluster.sync)
             return
         picked, revision = self.pick_standbys(cluster), cluster.sync_revision
         common = self._sync_key_for(tuple(name for name in cluster.sync.standbys if name in picked))
@@ -123,13 +140,18 @@ class SynchronousMode:
         return item.revision if item is not None and item.value == sync else 0
 
     def prepare_promotion(self, cluster: Cluster) -> Work[bool]:
-        """Make this member the only one in the ``sync`` key; return False on a conflict."""
+        """Make this member the leader in the ``sync`` key; return False on a conflict."""
         patroni = self.patroni
         if not patroni.spec.synchronous_mode:
             return True
-        if not (yield from self._write_sync_key(Sync(patroni.name), cluster.sync_revision)):
+
+        kept: tuple[str, ...] = ()
+        if self._keeps_standbys:
+            members = (cluster.sync.leader, *cluster.sync.standbys)
+            kept = tuple(sorted(name for name in members if name and name != patroni.name))
+        if not (yield from self._write_sync_key(Sync(patroni.name, kept), cluster.sync_revision)):
             return False
-        patroni.server.set_synchronous_standby_names(self._standby_names(()))
+        patroni.server.set_synchronous_standby_names(self._standby_names(kept))
         return True
 
     def leave(self) -> Work[None]:
@@ -203,6 +225,9 @@ class QuorumCommit(SynchronousMode):
     def process(self, cluster: Cluster) -> Work[None]:
         """Update the voters and the standbys that commits wait for."""
         if self.is_settled(cluster):
+            return
+        if self._is_stranded(cluster):
+            self._apply(cluster.sync)
             return
         current, picked, revision = cluster.sync, self.pick_standbys(cluster), cluster.sync_revision
         retained = self._sync_key_for(tuple(name for name in current.standbys if name in picked))

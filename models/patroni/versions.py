@@ -87,3 +87,8 @@ RELOADS_WATCHDOG: Final = RELEASES.since("4.1.6")
 
 READINESS_NEEDS_STREAM: Final = RELEASES.since("4.1.0")
 """``/readiness`` fails on a replica that is not streaming (``api.py``, ``_readiness``)."""
+
+STRICT_KEEPS_STANDBYS: Final = RELEASES.since("5.0.0")
+"""Without an eligible standby, strict mode waits for those of the ``sync`` key instead of for any
+(``ha.py``, ``_handle_synchronous_strict_mode`` and ``_process_multisync_prepromote``).
+"""

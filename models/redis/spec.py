@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, ClassVar, Final, Literal
 
-from pydantic import BeforeValidator, Field, WithJsonSchema
+from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
 from sengu.models.base.spec.base import (
     Duration,
@@ -18,7 +18,13 @@ from sengu.models.base.spec.base import (
 from sengu.models.base.spec.blocks import Place, require_distinct_hosts
 from sengu.models.base.system import PlacedProgram
 from sengu.models.redis.system import REDIS
-from sengu.models.redis.versions import REDIS_RELEASES, SAVES_HOURLY, SYNCS_DISKLESS
+from sengu.models.redis.versions import (
+    HAS_LARGE_BACKLOG,
+    LARGE_BACKLOG_BYTES,
+    REDIS_RELEASES,
+    SAVES_HOURLY,
+    SYNCS_DISKLESS,
+)
 from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
@@ -94,7 +100,7 @@ class RedisSpec(StrictModel):
     """Time that a diskless resync waits for more replicas."""
     repl_backlog_size: int = Field(default=1 << 20, gt=0)
     """Size of the master's replication backlog, in bytes. A replica that has missed more needs a
-    full resync.
+    full resync. Default: `1048576` (`10485760` since Valkey 8)
     """
     min_replicas_to_write: int = Field(default=0, ge=0)
     """Reject writes while fewer replicas than this are in sync."""
@@ -104,6 +110,14 @@ class RedisSpec(StrictModel):
     """The priority of each server that is not listed in `replica-priorities`."""
     dataset: DatasetSpec = DatasetSpec()
     """Transfer and load times of the data set."""
+
+    @model_validator(mode="after")
+    def _resolve_backlog_size(self) -> RedisSpec:
+        """Store the default of the version, so that equal specs behave alike."""
+        is_stated = "repl_backlog_size" in self.model_fields_set
+        if not is_stated and HAS_LARGE_BACKLOG.applies_to(self.version):
+            object.__setattr__(self, "repl_backlog_size", LARGE_BACKLOG_BYTES)
+        return self
 
     @property
     def diskless(self) -> bool:

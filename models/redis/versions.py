@@ -82,6 +82,10 @@ SYNCS_DISKLESS: Final = REDIS_RELEASES.since("7.0.0")
 WAITS_FOR_REPLICAS: Final = REDIS_RELEASES.since("7.0.0")
 """A graceful shutdown waits until the replicas have caught up (``prepareForShutdown``)."""
 
+LARGE_BACKLOG_BYTES: Final = 10 << 20
+HAS_LARGE_BACKLOG: Final = _SINCE_VALKEY.since("8.0.0")
+"""``repl-backlog-size`` defaults to 10 MB instead of 1 MB (``config.c``)."""
+
 # Sentinel ----------------------------------------------------------------------------------------
 
 RECONNECTS_EACH_SECOND: Final = REDIS_RELEASES.since("3.2.0")

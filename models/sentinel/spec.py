@@ -76,6 +76,7 @@ class SentinelSpec(StrictModel):
     started_ago: Duration = 0
     """With `started-apart`: how long ago the Sentinels were started."""
     other_names: ClassVar[Mapping[str, str]] = {
+        "primary-reboot-down-after-period": "master-reboot-down-after-period",
         "down-after": "use down-after-milliseconds",
         "monitor": "the master comes from the redis block of the same name; set only quorum here",
         "notification-script": "notification scripts are not simulated; remove this key",

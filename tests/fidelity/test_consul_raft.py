@@ -78,6 +78,25 @@ def test_an_isolated_leader_steps_down_after_its_lease(multiplier: int) -> None:
     assert min(step_down_s) - 0.05 < min(waits) and max(waits) < max(step_down_s) + 0.05
 
 
+@pytest.mark.parametrize("cut", ["leader", "follower"])
+@pytest.mark.parametrize(("version", "pre_vote"), [("1.20.1", "0"), ("1.20.2", "1")])
+def test_a_pre_vote_protects_the_leader(version: str, pre_vote: str, cut: str) -> None:
+    """If this fails, a returning server deposes the leader in other releases than measured."""
+    for seed, row in enumerate(read_rows("raft_pre_vote", pre_vote=pre_vote, cut=cut)):
+        world = ConsulWorld("abc", 3, version=version, multiplier=1, seed=seed)
+        world.run(100.0)
+        first_leader = world.cluster.leader.host
+        host = first_leader if cut == "leader" else min({*"abc"} - {first_leader})
+        world.isolate(host)
+        world.run(float(row["cut_s"]))
+
+        losses = len(world.events("leader-lost"))
+        world.isolate(host, -1)
+        world.run(60.0)  # autopilot may have removed the server, which then rejoins by gossip
+        assert (len(world.events("leader-lost")) > losses) == (row["disturbed"] == "1")
+        assert world.cluster.leader is not None
+
+
 @pytest.mark.parametrize(("down_s", "lost"), [(5.0, False), (30.0, True)])
 def test_a_restarted_server_deposes_the_leader(down_s: float, lost: bool) -> None:
     """If this fails, a 2015 server's downtime has no effect on whether it deposes the leader.

@@ -444,6 +444,16 @@ CASES = {
         "patroni: Restart=on-success",
         files(unit=unit("patroni /etc/patroni.yml")),
     ),
+    "replica-accepts-writes": Case(
+        files(redis=f"replicaof {A} 6379\nreplica-read-only no"),
+        "replica-read-only no",
+        files(redis=f"replicaof {A} 6379\nreplica-read-only yes"),
+    ),
+    "unit-line-ignored": Case(
+        files(unit=unit("patroni /etc/patroni.yml", 'Restart=always\nRestartSec="5"')),
+        'patroni: RestartSec="5"',
+        files(unit=unit("patroni /etc/patroni.yml", "Restart=always\nRestartSec=5")),
+    ),
     "stops-with-dependency": Case(
         files(unit="[Unit]\nRequires=etcd.service\n" + unit("patroni /etc/patroni.yml")),
         "patroni: Requires=etcd.service",

@@ -35,6 +35,7 @@ class ConsulWorld:
         servers: int,
         *,
         era: Era = "2015",
+        version: str = "",
         multiplier: int | None = None,
         engine: Engine = "fast",
         seed: int = 1,
@@ -62,7 +63,7 @@ class ConsulWorld:
         }
         check = check or CheckSpec(name="redis")
         self.spec = ConsulSpec(
-            version=VERSIONS[era],
+            version=version or VERSIONS[era],
             servers=tuple(hosts[:servers]),
             raft_multiplier=multiplier,
             dns_config=dns_config or DnsConfigSpec(),

@@ -28,8 +28,8 @@ _SWITCHES: Final[Mapping[str, object]] = {"yes": True, "no": False}
 _MODELLED_SCRIPTS: Final = (DEREGISTER_SCRIPT, REGISTER_SCRIPT)
 """The hooks that sengu adds to publish a name. They stand for scripts that have other names."""
 
-_FACTS: Final = ("version", "start-at-boot", "kill-mode")
-"""The keys that describe the installation, and are no options of the program."""
+_FACTS: Final = ("version", "start-at-boot", "kill-mode", "raft-prevote-disabled")
+"""The keys that describe the installation or its release, and are never proposed."""
 
 Options = Mapping[str, object]
 """New values for some keys of one block."""

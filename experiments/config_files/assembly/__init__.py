@@ -24,6 +24,7 @@ kubernetes/       manifests, Helm charts and operators: the files that each pod 
 pod_sets.py       the sets of pods, and the choice of one cluster of each kind
 units.py          the program that a systemd unit starts
 drop_ins.py       merges the files of each unit; unit_supervision.py: what it restarts and kills
+unit_starts.py    whether a unit starts at boot, and how long it sleeps before a restart
 unit_sandbox.py   the command, hooks and read-only paths of a systemd service
 placement.py      matching of declared instances with unassigned files
 host_assignment.py  assigns programs to hosts, by ``--place`` or by directory

@@ -94,6 +94,8 @@ class Config:
         supervision: that of a container's program, or of the program that a unit starts.
         installed_at: the path of a systemd file that a script writes or ``systemctl cat`` lists.
         unit_name: the name of a systemd unit, once its drop-ins are merged into it.
+        has_main_file: whether the files of that unit include its main file, besides drop-ins.
+        disabled_by: the task that disables that unit, if any.
         hides_announced: whether its announced address is no alias of its host, because another
             host has or announces it too.
     """
@@ -112,6 +114,8 @@ class Config:
     supervision: Supervision | None = None
     installed_at: str = ""
     unit_name: str = ""
+    has_main_file: bool = False
+    disabled_by: Directive | None = None
     hides_announced: bool = False
 
     @cached_property

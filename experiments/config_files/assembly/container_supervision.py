@@ -44,6 +44,7 @@ _CREATORS: Final[dict[str, Syntax]] = {
     "docker": "docker run",
     "podman": "docker run",
     "docker_container": "ansible",
+    "podman_container": "ansible",
 }
 
 _SWARM_KEYS: Final = ("placement", "update_config", "rollback_config", "endpoint_mode")
@@ -110,7 +111,7 @@ def _read_engine_policy(service: Directive, program: str) -> Supervision:
         syntax = _CREATORS.get(service.text(CREATOR), "compose")
         line = service.last("restart") or Directive((), service.mark)
         supervision = _read_condition(program, syntax, line)
-        if supervision.delay and service.text(CREATOR) == "podman":
+        if supervision.delay and service.text(CREATOR).startswith("podman"):
             guess = "that podman-restart.service starts containers at boot"
             return supervision.guess(guess, line.mark)
         return supervision

@@ -6,7 +6,7 @@ that is neither used nor known to be harmless is reported.
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, Final
 
 from sengu.experiments.config_files.assembly.comparison import (
     choose,
@@ -37,6 +37,17 @@ from sengu.experiments.spec.gap import Gap
 from sengu.models.assembly.design.client_paths import choose_path
 from sengu.models.assembly.design.unchecked import BlockContext
 from sengu.models.base.spec.sourced import ASSUMED, OtherStore, Sourced
+
+_LAST_SERIES: Final = {
+    ("redis", "2"): "2.8",
+    ("redis", "3"): "3.2",
+    ("redis", "4"): "4.0",
+    ("redis", "5"): "5.0",
+    ("redis", "6"): "6.2",
+    ("redis", "7"): "7.4",
+    ("valkey", "7"): "7.2",
+}
+"""The series of an image whose tag is a major version that gets no further series."""
 
 
 class Draft(Inventory):
@@ -280,9 +291,9 @@ class Draft(Inventory):
         release = self.deployment.release(program)
         if release and release.line:
             # As in a design, `1.15` means the last release of that series.
-            is_series = program != "redis" and "." in release.number
-            if is_series or not release.floating:
-                return {"version": Sourced(prefix + release.number, self.origin(release.line))}
+            number = _LAST_SERIES.get((program, release.number), release.number)
+            if "." in number or program in ("redis", "valkey"):
+                return {"version": Sourced(prefix + number, self.origin(release.line))}
         return {"version": Sourced(default, ASSUMED)} if default else {}
 
     def add_operator(self, store: str, monitor: str) -> None:

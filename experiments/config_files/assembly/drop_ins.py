@@ -120,7 +120,16 @@ def _list_units(files: Sequence[_UnitFile], others: Sequence[Config]) -> Iterato
             mains.setdefault((file.host, file.unit), file)
 
     programs = [*others, *(main.config for main in mains.values())]
-    drop_ins = [_widen(file, programs) for file in files if file.drop_in]
+    aliases = {
+        alias: main.unit
+        for main in mains.values()
+        for alias in " ".join(main.config.root.values("install", "alias")).split()
+    }
+    drop_ins = [
+        _widen(file._replace(unit=aliases.get(file.unit, file.unit)), programs)
+        for file in files
+        if file.drop_in
+    ]
     variants: dict[tuple[PurePath, str], _UnitFile] = {}
     for file in drop_ins:
         if not any(_applies(file, main) for main in mains.values()):
@@ -212,6 +221,7 @@ def _combine(first: _UnitFile, files: Sequence[_UnitFile]) -> Config:
         perhaps=perhaps,
         unread=tuple(dict.fromkeys(note for config in configs for note in config.unread)),
         unit_name=first.unit,
+        has_main_file=any(not file.drop_in for file in files),
     )
 
 

@@ -46,6 +46,8 @@ def design_to_deployments(design: DesignSpec, find: Locator) -> Iterator[Deploym
             versions["redis"] = REDIS_RELEASES.release(redis.version)
         if sentinel := design.sentinel.get(store):
             versions["sentinel"] = REDIS_RELEASES.release(sentinel.version)
+            if sentinel.version.startswith("valkey-"):
+                versions["valkey"] = sentinel.version.removeprefix("valkey-")
 
         marks = {} if store else site_marks
         yield Deployment(configs, sites, versions, is_design=True, site_marks=marks)

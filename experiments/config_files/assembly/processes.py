@@ -74,9 +74,9 @@ _VERSIONED: Final = {
     "mysql": (r"mysql(?:-server)?|community-server|percona(?:-server|-xtradb-cluster)?", _MYSQL),
     "redis": (r"redis(?:-sentinel|-cluster)?", _REDIS),
     "valkey": (r"valkey(?:-sentinel|-cluster)?", rf"[7-9]|(?:7\.2|[89]\.\d+){_PATCH}"),
-    "consul": (r"consul(?:-enterprise)?", r"(?:0\.[5-9]|1\.\d+)(?:\.\d+)?"),
+    "consul": (r"consul(?:-enterprise)?", r"(?:0\.[5-9]|[12]\.\d+)(?:\.\d+)?"),
     "consul-template": (r"consul-template", r"0\.[1-9]\d(?:\.\d+)?"),
-    "patroni": (r"patroni", r"(?:2\.1|[34]\.\d)\.\d+"),
+    "patroni": (r"patroni", r"(?:2\.1|[3-5]\.\d)\.\d+"),
     "vip-manager": (r"vip-manager", r"(?!1\.0\.[01]$)[1-5]\.\d+\.\d+"),
 }
 """Heuristic: for each name in ``--version``, its images and the tags that are its releases.

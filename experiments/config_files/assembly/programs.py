@@ -5,7 +5,7 @@ from functools import lru_cache
 from typing import Final
 
 from sengu.experiments.config_files.base.formats.mappings import is_yaml
-from sengu.experiments.config_files.base.formats.sections import read_unit
+from sengu.experiments.config_files.base.formats.unit_files import read_unit
 from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.programs import ConfiguredProgram, key_pattern
 from sengu.experiments.config_files.programs.application.reader import APPLICATION_FILES, PGBOUNCER

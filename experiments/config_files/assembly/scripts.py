@@ -50,8 +50,8 @@ _SWITCH: Final = re.compile(
     r"|no-\w+|oom-kill-disable|sig-proxy)"
 )
 
-_ENGINES: Final = ("docker", "podman", "docker_container")
-"""The commands that create containers. Ansible's module is emulated as the last."""
+_ENGINES: Final = ("docker", "podman", "docker_container", "podman_container")
+"""The commands that create containers. Ansible's modules are emulated as the last two."""
 
 
 def is_script(text: str, name: str) -> bool:

@@ -198,7 +198,7 @@ class DeploymentSummary:
             if len(tags) > 1:
                 place = self._draft.place(release.line)
                 yield f"that all servers run {name} {release.number} ({place})"
-            if release.floating and store == "redis":
+            if "." not in release.number and store == "redis":
                 yield f"the exact release of {name} {release.number} (set it with --version)"
 
         releases = [instance.release for instance in self._instances if instance.release]

@@ -81,8 +81,9 @@ def _read_restart(draft: Draft, server: ServerSettings, supervision: Supervision
 
 def _read_boot(draft: Draft, server: ServerSettings, supervision: Supervision) -> Setting:
     policy = supervision.start_at_boot
-    drafted = None if policy == "always" else Sourced(policy, draft.origin(supervision.line))
-    return Setting(server, policy, policy, supervision.line, drafted)
+    line = supervision.boot_line or supervision.line
+    drafted = None if policy == "always" else Sourced(policy, draft.origin(line))
+    return Setting(server, policy, policy, line, drafted)
 
 
 def _read_kill_mode(draft: Draft, server: ServerSettings, supervision: Supervision) -> Setting:

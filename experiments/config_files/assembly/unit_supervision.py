@@ -1,7 +1,6 @@
 """Read the supervision of a program from its systemd unit, whose drop-ins are already merged.
 
 Sources: systemd.service(5), systemd.kill(5), systemd.time(7) and systemd.unit(5) of systemd 252.
-No file shows whether a unit is enabled, so every unit starts at boot.
 """
 
 import re
@@ -15,6 +14,13 @@ from sengu.experiments.config_files.assembly.container_supervision import (
     is_restarting_policy,
 )
 from sengu.experiments.config_files.assembly.programs import SYSTEMD
+from sengu.experiments.config_files.assembly.unit_starts import (
+    add_sleeps,
+    format_delay,
+    parse_time_span_s,
+    read_start_at_boot,
+    starts_at_boot,
+)
 from sengu.experiments.config_files.assembly.units import (
     find_named_program,
     find_started_program,
@@ -22,7 +28,6 @@ from sengu.experiments.config_files.assembly.units import (
 )
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.supervision import Supervision
-from sengu.experiments.config_files.base.values import to_duration
 
 _RESTARTS_AFTER_KILL: Final = {
     **dict.fromkeys(("always", "on-failure", "on-abnormal", "on-abort"), True),
@@ -34,16 +39,6 @@ _KILLS_CHILDREN: Final = {"control-group": True, "mixed": True, "process": False
 
 _DEFAULT_DELAY: Final = "100ms"
 """The default of ``RestartSec=``."""
-
-_SPAN: Final = re.compile(r"\s*(\d{1,9}(?:\.\d+)?)\s*([a-z]*)")
-_SECONDS: Final = {
-    **dict.fromkeys(("usec", "us"), 1e-6),
-    **dict.fromkeys(("msec", "ms"), 1e-3),
-    **dict.fromkeys(("seconds", "second", "sec", "s", ""), 1),
-    **dict.fromkeys(("minutes", "minute", "min", "m"), 60),
-    **dict.fromkeys(("hours", "hour", "hr", "h"), 3600),
-    **dict.fromkeys(("days", "day", "d"), 86_400),
-}
 
 _ENGINE: Final = re.compile(r"(?<![\w.-])(?:docker|podman) +(?:container +)?(?:run|start)\b(.*)")
 _COMPOSE: Final = re.compile(r"(?<![\w.-])(?:docker|podman)[ -]compose\b.* (?:up|start)\b")
@@ -72,6 +67,7 @@ def supervise_units(configs: Sequence[Config]) -> list[Config]:
         supervision = config.supervision
         if config.program is SYSTEMD:
             supervision = _read_unit(config)
+            supervision = supervision and read_start_at_boot(supervision, config, units)
         elif supervision:
             supervision = _apply_starting_units(config, supervision, units)
         is_unchanged = supervision == config.supervision
@@ -120,7 +116,7 @@ def _read_restart(unit: Config, program: str) -> Supervision:
 
     if restart is None and _is_packaged(unit):
         supervision = replace(supervision, policy="restarted by its package's unit")
-        return _read_delay(supervision.assume_restart(), service)
+        return add_sleeps(_read_delay(supervision.assume_restart(), service), service)
 
     engine_policy = _POLICY.search(service.text("execstart"))
     if engine_policy and is_restarting_policy(engine_policy[1]):
@@ -129,7 +125,7 @@ def _read_restart(unit: Config, program: str) -> Supervision:
         return Supervision(program, "docker run", line, policy, delay=DOCKER_DELAY)
     if not _restarts_after_kill(service):
         return supervision
-    return _read_delay(replace(supervision, delay=_DEFAULT_DELAY), service)
+    return add_sleeps(_read_delay(replace(supervision, delay=_DEFAULT_DELAY), service), service)
 
 
 def _restarts_after_kill(service: Directive) -> bool:
@@ -151,20 +147,11 @@ def _read_delay(supervision: Supervision, service: Directive) -> Supervision:
     if line is None:
         return supervision
 
-    delay = _parse_time_span(line.value)
+    delay_s = parse_time_span_s(line.value)
+    delay = None if delay_s is None else format_delay(delay_s)
     if delay is None:
         return supervision.guess_restart(line)
     return replace(supervision, delay=delay, delay_line=line, is_assumed=False)
-
-
-def _parse_time_span(text: str) -> str | None:
-    """Convert a span such as ``1min 30s`` to a duration; None if it is invalid."""
-    parts = _SPAN.findall(text)
-    if _SPAN.sub("", text) or any(unit not in _SECONDS for _, unit in parts):
-        return None
-
-    total_s = sum(float(number) * _SECONDS[unit] for number, unit in parts)
-    return to_duration(f"{total_s:.6f}", "s")
 
 
 def _read_kill_mode(supervision: Supervision, unit: Config) -> Supervision:
@@ -194,7 +181,7 @@ def _apply_starting_units(
     for unit in units:
         command = unit.root.section("service", "execstart")
         if _COMPOSE.search(command.value):
-            if supervision.start_at_boot != "always":
+            if supervision.start_at_boot != "always" and starts_at_boot(unit, units):
                 guess = "that a unit starts the Compose services at boot"
                 supervision = replace(supervision, start_at_boot="always").guess(
                     guess, command.mark
@@ -202,8 +189,11 @@ def _apply_starting_units(
         elif not _list_started_containers(command.value).isdisjoint(config.hosts):
             outer = _read_restart(unit, supervision.program)
             if supervision.delay is None and supervision.kill_line:
-                supervision = replace(outer, kill_line=supervision.kill_line)
-            supervision = replace(supervision, start_at_boot="always")
+                supervision = replace(
+                    outer, kill_line=supervision.kill_line, start_at_boot=supervision.start_at_boot
+                )
+            if starts_at_boot(unit, units):
+                supervision = replace(supervision, start_at_boot="always")
     return supervision
 
 

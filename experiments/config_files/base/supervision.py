@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 Syntax = Literal["unit", "compose", "deploy", "docker run", "ansible", "pod"]
 """The source of a policy: ``Restart=``, Compose's ``restart`` or ``deploy.restart_policy``,
-``--restart``, the module ``docker_container``, or a manifest.
+``--restart``, an Ansible module for containers, or a manifest.
 """
 
 
@@ -35,6 +35,7 @@ class Supervision:
         is_assumed: whether the files leave the delay open, so that it is the usual one.
         is_swarm: whether Swarm runs the container, and so honours a delay.
         start_at_boot: the boots after which the program starts.
+        boot_line: the line that keeps it from starting at boot, unless that is ``line``.
         kill_line: the line because of which its children die with it; None if they survive.
         gaps: the guesses that were made.
     """
@@ -48,6 +49,7 @@ class Supervision:
     is_assumed: bool = False
     is_swarm: bool = False
     start_at_boot: BootPolicy = "always"
+    boot_line: Directive | None = None
     kill_line: Directive | None = None
     gaps: tuple[Gap, ...] = ()
 

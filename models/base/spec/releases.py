@@ -48,6 +48,7 @@ class Releases:
         self.program = program
         self.names = names
         self.oldest, self.newest = oldest, newest
+        self._changes: set[Since] = set()
 
     def release(self, version: str) -> str:
         """Return the release number for a version or its alias."""
@@ -55,7 +56,9 @@ class Releases:
 
     def since(self, *first: str) -> Since:
         """Return a `Since` for a change that was introduced in these releases."""
-        return Since(self, first)
+        change = Since(self, first)
+        self._changes.add(change)
+        return change
 
     def read(self, value: object) -> str:
         """Validate a version and return it as text. Raises ValueError if it is not a number."""
@@ -74,6 +77,10 @@ class Releases:
         return version
 
     def _warn(self, version: str, relation: str, closest: str) -> None:
+        if any(
+            change.applies_to(version) != change.applies_to(closest) for change in self._changes
+        ):
+            closest += ", with the later changes that the model knows"
         warn_once(
             f"{self.program} {version} is {relation} than any version that the model was "
             f"compared with; it is simulated as {closest}"

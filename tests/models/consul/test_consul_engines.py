@@ -91,6 +91,17 @@ def test_engines_agree(seed: int, era: Era, servers: int) -> None:
     assert len(fast) > 2 * FAULTS_PER_RUN
 
 
+@pytest.mark.parametrize("servers", [3, 5])
+@pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 1, range(7)))
+def test_engines_agree_with_a_pre_vote(seed: int, servers: int) -> None:
+    """If this fails, the fast engine skips a pre-vote that would have changed something."""
+    fast, naive, audit = (
+        trace_random_faults(seed, engine, "new", servers, version="1.22.7")
+        for engine in ("fast", "naive", "audit")
+    )
+    assert fast == naive == audit
+
+
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 2, range(10)))
 def test_engines_agree_with_thresholds_and_ttls(seed: int) -> None:
     """If this fails, the fast engine skips a run that a counter, the reaper or a cache needs."""

@@ -65,3 +65,29 @@ def test_invalid_version_is_rejected() -> None:
     for wrong in ("newest", "", "4.x", True, None):
         with pytest.raises(ValueError, match="such as 4"):
             RELEASES.read(wrong)
+
+
+STRICT = ("synchronous-mode-strict=yes", "tags={c: {nosync: yes}}")
+
+
+@pytest.mark.filterwarnings("ignore:Patroni 5")
+@pytest.mark.parametrize("mode", ["yes", "quorum"])
+@pytest.mark.parametrize(("version", "blocks"), [("4.1", False), ("5.0.0", True)])
+def test_strict_mode_accepts_any_standby_until_5(version: str, mode: str, blocks: bool) -> None:
+    """If this fails, a member with `nosync` acknowledges commits that Patroni 5 holds back."""
+    sets = (f"version={version}", f"synchronous-mode={mode}", *STRICT)
+    without_standby = PatroniTrial("down b at 0s", sets=sets)
+    assert (without_standby.trial.world.service.success_share == 0) is blocks
+
+    repaired = PatroniTrial("down b at 0s for 100s", sets=sets, until_s=400)
+    assert repaired.trial.world.service.success_share == 1
+
+
+@pytest.mark.filterwarnings("ignore:Patroni 5")
+@pytest.mark.parametrize("mode", ["yes", "quorum"])
+def test_strict_mode_of_5_fails_over(mode: str) -> None:
+    """If this fails, a new primary waits for the dead one although a standby follows it."""
+    sets = ("version=5.0.0", f"synchronous-mode={mode}", "synchronous-mode-strict=yes")
+    result = PatroniTrial("down a at 0s", sets=sets)
+    assert result.writes_to in (["b"], ["c"])
+    assert result.trial.world.service.success_share == 1

@@ -139,6 +139,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
         {"patroni.service": _UNIT},
         (Change("patroni.service", "ExecStart", "Restart=on-failure\nExecStart"),),
     ),
+    "unit-line-ignored": Trial(
+        {"patroni.service": f"{_UNIT}Restart=on-failure\nRestartsec=5\n"},
+        (Change("patroni.service", "Restartsec=5", "RestartSec=5"),),
+        tried=NO_PROGRAM,
+    ),
     "stops-with-dependency": Trial(
         {"patroni.service": f"[Unit]\nRequires=etcd.service\n{_UNIT}Restart=on-failure\n"},
         (Change("patroni.service", "Requires=etcd.service", "Wants=etcd.service"),),

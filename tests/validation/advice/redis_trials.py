@@ -65,6 +65,15 @@ ROLE_CHECK: Final = CONSUL_SERVICE.replace('"7"', '"7s"').replace(
     'tcp = "localhost:6379"', 'args = ["sh", "-c", "redis-cli role | grep -q master || exit 2"]'
 )
 DEREGISTERS: Final = 'deregister_critical_service_after = "5m"\n    '
+_REJECTS_REPLICAS: Final = "slave && exit 2; exit 0"
+
+_VALKEY_SENTINELS: Final = f"""services:
+  one: &sentinel
+    image: bitnami/valkey-sentinel:9.1.0
+    environment: {{VALKEY_PRIMARY_HOST: {A}}}
+  two: *sentinel
+  three: *sentinel
+"""
 
 _STALE_ENTRY: Final = f"sentinel known-sentinel shop {B} 0 {_make_id('d')}\n"
 
@@ -75,6 +84,26 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "role-check-only-warns": Trial(
         {"consul.hcl": ROLE_CHECK.replace("exit 2", "exit 1")},
         (Change("consul.hcl", "exit 1", "exit 2"),),
+    ),
+    "role-check-only-warns, dead server": Trial(
+        {"consul.hcl": ROLE_CHECK.replace("redis-cli", "redis-cli ping || exit 1; redis-cli")},
+        (Change("consul.hcl", "exit 1", "exit 2"),),
+        tried=NO_PROGRAM,
+    ),
+    "dead-server-passes-the-check": Trial(
+        {"consul.hcl": ROLE_CHECK.replace("master || exit 2", _REJECTS_REPLICAS)},
+        (Change("consul.hcl", _REJECTS_REPLICAS, "master || exit 2", in_words=True),),
+        tried=NO_PROGRAM,
+    ),
+    "replica-accepts-writes": Trial(
+        {"redis.conf": f"{REPLICA}replica-read-only no\n"},
+        (Change("redis.conf", "replica-read-only no", "replica-read-only yes"),),
+        tried=NO_PROGRAM,
+    ),
+    "stale-down-reports": Trial(
+        {"compose.yaml": _VALKEY_SENTINELS},
+        (Change("compose.yaml", "9.1.0", "9.1.4"),),
+        tried=NO_PROGRAM,
     ),
     "replica-deregistered": Trial(
         {"consul.hcl": ROLE_CHECK.replace("interval", f"{DEREGISTERS}interval")},

@@ -9,9 +9,13 @@ import posixpath
 import re
 from collections.abc import Callable, Iterable
 from functools import reduce
+from itertools import product, zip_longest
+from math import prod
 from typing import Any, Final
 
 from sengu.experiments.config_files.assembly.ansible.sources import as_list, load_yaml
+
+_MAX_COMBINATIONS: Final = 10_000
 
 
 def is_true(value: object) -> bool:
@@ -39,6 +43,31 @@ def _combine(*tables: Any, recursive: bool = False) -> dict[Any, Any]:
             else:
                 combined[key] = value
     return combined
+
+
+def _product(*lists: Iterable[Any]) -> list[list[Any]]:
+    factors = [list(items) for items in lists]
+    if prod(map(len, factors)) > _MAX_COMBINATIONS:
+        raise OverflowError
+    return [list(row) for row in product(*factors)]
+
+
+def _zip_longest(*lists: Iterable[Any], fillvalue: object = None) -> list[list[Any]]:
+    return [list(row) for row in zip_longest(*lists, fillvalue=fillvalue)]
+
+
+def _subelements(items: Any, path: str, skip_missing: bool = False) -> list[list[Any]]:
+    """Pair each item with each element of its list at a dotted path."""
+    pairs: list[list[Any]] = []
+    for item in items.values() if isinstance(items, dict) else items:
+        try:
+            elements = reduce(operator.getitem, path.split("."), item)
+        except KeyError:
+            if not skip_missing:
+                raise
+        else:
+            pairs += ([item, element] for element in elements)
+    return pairs
 
 
 def _compare_versions(value: object, other: object, comparison: str = "eq", **kwargs: Any) -> Any:
@@ -99,4 +128,7 @@ FILTERS: Final[dict[str, Callable[..., Any]]] = {
     "difference": lambda first, second: [item for item in first if item not in second],
     "intersect": lambda first, second: [item for item in first if item in second],
     "zip": lambda *lists: [list(row) for row in zip(*lists, strict=False)],
+    "zip_longest": _zip_longest,
+    "product": _product,
+    "subelements": _subelements,
 }

@@ -1,7 +1,7 @@
 """Ansible modules, emulated as file writes and equivalent shell commands on a host.
 
 Sources: the documentation of each module in ansible.builtin, community.general, community.docker,
-community.mysql and community.proxysql.
+containers.podman, community.mysql and community.proxysql.
 """
 
 import contextlib
@@ -25,6 +25,8 @@ from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.shell.files import Span, Text, join_lines, lines_at
 from sengu.experiments.config_files.base.shell.interpreter import Shell
 from sengu.experiments.spec.errors import Mark
+
+SERVICE_MODULES: Final = ("service", "systemd", "systemd_service")
 
 
 @dataclass
@@ -209,7 +211,7 @@ def _run_container(call: ModuleCall) -> None:
         return
 
     variables = as_mapping(call.arguments.get("env"))
-    volumes = as_list(call.arguments.get("volumes"))
+    volumes = as_list(call.arguments.get("volumes") or call.arguments.get("volume"))
     options = [f"--env={name}={value}" for name, value in variables.items()]
     options += [f"--volume={volume}" for volume in volumes]
     if policy := call.text("restart_policy"):
@@ -219,6 +221,16 @@ def _run_container(call: ModuleCall) -> None:
     command = call.arguments.get("command")
     words = command.split() if isinstance(command, str) else map(str, as_list(command))
     call.run(call.module, "run", "--name", call.text("name"), *options, call.text("image"), *words)
+
+
+def _manage_service(call: ModuleCall) -> None:
+    """Evaluate ``service`` or ``systemd`` as the calls of ``systemctl`` that it would make."""
+    name = call.text("name", "service", "unit")
+    enabled = call.text("enabled")
+    if enabled and not is_placeholder(enabled):
+        call.run("systemctl", "enable" if is_true(enabled) else "disable", name)
+    if state := call.text("state"):
+        call.run("systemctl", "stop" if state == "stopped" else "start", name)
 
 
 def _run_sql(call: ModuleCall) -> None:
@@ -269,7 +281,8 @@ MODULES: Final[dict[str, Callable[[ModuleCall], None]]] = {
     "replace": _make_editing_module(_replace),
     "ini_file": _make_editing_module(_apply_ini_file),
     **dict.fromkeys(("shell", "command", "raw", "script"), _run_shell),
-    "docker_container": _run_container,
+    **dict.fromkeys(("docker_container", "podman_container"), _run_container),
+    **dict.fromkeys(SERVICE_MODULES, _manage_service),
     **dict.fromkeys(("mysql_replication", "mysql_variables", "mysql_query"), _run_sql),
     **dict.fromkeys(("proxysql_global_variables", *_TABLES), _run_sql),
 }

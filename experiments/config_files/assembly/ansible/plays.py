@@ -23,7 +23,11 @@ from sengu.experiments.config_files.assembly.ansible.jinja import (
     UncertainValue,
     taint_lines_with_value,
 )
-from sengu.experiments.config_files.assembly.ansible.modules import MODULES, ModuleCall
+from sengu.experiments.config_files.assembly.ansible.modules import (
+    MODULES,
+    SERVICE_MODULES,
+    ModuleCall,
+)
 from sengu.experiments.config_files.assembly.ansible.results import COMPONENT_NAME
 from sengu.experiments.config_files.assembly.ansible.sources import (
     Sources,
@@ -37,10 +41,12 @@ from sengu.experiments.config_files.assembly.ansible.task_gaps import (
     find_unknown_in_play,
     find_unknown_keywords,
     find_unknown_module,
+    find_unknown_supervisor,
 )
 from sengu.experiments.config_files.assembly.ansible.variables import Frame, InventoryState
 from sengu.experiments.config_files.assembly.processes import CONFIG_NAME
 from sengu.experiments.config_files.base.gaps import unevaluated_gap
+from sengu.experiments.config_files.base.placeholders import is_placeholder
 from sengu.experiments.config_files.base.shell.files import taint_lines
 from sengu.experiments.config_files.base.shell.interpreter import taint_changed_lines
 from sengu.experiments.spec.errors import Mark
@@ -71,20 +77,24 @@ class PlaybookRun(InventoryState):
     """A dry run of playbooks.
 
     Attributes:
+        playbooks: the files whose plays were run.
         missing: the roles and task files that are not in the repository, with their hosts.
         overwritten: data store files that a later playbook overwrites, each with the name of that
             playbook.
         undefined_conditions: undefined variables that decide whether a role or template is used.
         gaps: the constructs that were not evaluated.
+        unknown_loops: the gaps of the loops that choose templates, files or tasks by unknown items.
     """
 
     def __init__(self, inventory: AnsibleInventory, sources: Sources, playbooks: Variables) -> None:
         super().__init__(inventory, sources, (inventory.file, *playbooks))
+        self.playbooks = list(playbooks)
         self.missing: dict[str, list[str]] = {}
         self._done: dict[tuple[Path, str, str], str] = {}
         self.overwritten: list[tuple[str, str]] = []
         self.undefined_conditions: set[str] = set()
         self.gaps: list[Gap] = []
+        self.unknown_loops: list[Gap] = []
 
         for file, plays in playbooks.items():
             self._top_playbook = file
@@ -258,7 +268,14 @@ class PlaybookRun(InventoryState):
                 sources=self.sources,
                 directories=frame.search(_SOURCES.get(module, "files")),
             )
-            if module in MODULES:
+            if argument := find_unknown_supervisor(module, arguments):
+                self._record_skipped(f"{argument} of {module}", frame.file, task)
+
+            if module in SERVICE_MODULES and inner.gap:
+                continue  # a unit is taken to be enabled, unless a task certainly disables it
+            if inner.loop_gap and is_placeholder(call.text("src")):
+                self.unknown_loops.append(inner.loop_gap)
+            elif module in MODULES:
                 self._apply(call, inner.gap)
             else:
                 self._set_variables(call, task, inner.gap)
@@ -271,6 +288,9 @@ class PlaybookRun(InventoryState):
             for number, (inner, scope) in enumerate(self._expand_loop(task, host, frame)):
                 self.renderer.gaps.clear()
                 arguments = {} if module == "block" else _evaluate_arguments(task, key, scope)
+
+                if inner.loop_gap and is_placeholder(str(arguments)):
+                    self.unknown_loops.append(inner.loop_gap)
 
                 is_in_loop = inner.parameters is not frame.parameters
                 iteration = (host, number) if is_in_loop else None
@@ -351,11 +371,19 @@ class PlaybookRun(InventoryState):
         frames = [frame]
         for key in loop_keys:
             scope = self.scope(host, frame)
+            self.renderer.gaps.clear()
             items = as_list(scope.value(task[key]))
             if key != "loop":
                 items = as_list(self.lookup(key.removeprefix("with_"), items, scope, frame))
+            if not items and self.renderer.gaps:  # a loop inside the expression had unknown items
+                items = [self.renderer.runtime_placeholder("item")]
+
+            subject = "the loop" if key == "loop" else f"the loop {key}"
+            gap = unevaluated_gap(subject, self.renderer.mark, REMEDY)
             if any(isinstance(item, Undefined) for item in items) or len(items) > _MAX_ITEMS:
-                frame = frame._replace(gap=unevaluated_gap(key, self.renderer.mark, REMEDY))
+                frame = frame._replace(gap=gap, loop_gap=gap)
+            elif re.search(r"Undefined|<\w+>", repr(items)):  # only parts of the items are unknown
+                frame = frame._replace(loop_gap=gap)
 
             name = str(control.get("loop_var", "item"))
             index = str(control.get("index_var"))

@@ -100,6 +100,10 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
             project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
             return project
 
+        if run.unknown_loops:
+            skipped.setdefault(
+                next(iter(plays)), f"sengu cannot evaluate the loop at {run.unknown_loops[0].place}"
+            )
         if names := ", ".join(filter(COMPONENT_NAME.search, run.missing)):
             reason = f"missing roles or tasks: {names}; try ansible-galaxy install -p roles"
             skipped.setdefault(next(iter(plays)), reason)
@@ -125,6 +129,10 @@ def _refuse_template(template: str, sources: Sources) -> None:
 def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
     sources = run.sources
     gaps = [*run.gaps, *sources.gaps.values()]
+    has_unused_templates = any(file not in sources.used for file, _ in _find_templates(sources))
+    # The last candidate installs each remaining template itself.
+    matters = has_unused_templates or run.inventory.file in run.playbooks
+    gaps += (replace(gap, is_minor=not matters) for gap in run.unknown_loops)
     for file in _list_settings_files(sources):
         for name, line in find_unknown_settings(sources.text(file)):
             gaps.append(unevaluated_gap(name, Mark(file, line, 1), _LIST_COMMAND))
@@ -316,7 +324,7 @@ def _iter_candidates(
 
     if inventories:
         inventory = inventories[0]
-        guess = "which hosts get the templates that no task installs"
+        guess = "which hosts get the templates whose task was not found"
         plays = {file: sources.load(file) for file in playbooks}
         plays[inventory.file] = [*_make_template_plays(sources, inventory)]
         yield replace(inventory, guesses=(guess,)), plays
@@ -346,6 +354,13 @@ def _make_template_plays(sources: Sources, inventory: AnsibleInventory) -> Itera
         yield {"hosts": groups, "vars_files": files, "tasks": [task]}
 
 
+def _explain_unused(unknown_loops: Sequence[Gap]) -> str:
+    """Return why a template was not read."""
+    if not unknown_loops:
+        return "no task installs it"
+    return f"sengu cannot evaluate the loop at {unknown_loops[0].place}, which may install it"
+
+
 def _build_project(
     run: PlaybookRun, configs: list[Config], inventories: list[AnsibleInventory], used: set[str]
 ) -> Project:
@@ -366,7 +381,7 @@ def _build_project(
 
     skipped = dict.fromkeys(sorted(others), "another Ansible inventory")
     unused = (file for file, _ in _find_templates(sources) if file not in sources.used)
-    skipped |= dict.fromkeys(unused, "no task installs it")
+    skipped |= dict.fromkeys(unused, _explain_unused(run.unknown_loops))
 
     templates = (file for file in sources.files if file.endswith(".j2"))
     used |= {*sources.used, run.inventory.file, *templates}

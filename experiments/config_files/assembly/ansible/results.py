@@ -7,6 +7,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.assembly.ansible.aliases import find_aliases, merge_aliases
+from sengu.experiments.config_files.assembly.ansible.services import (
+    apply_disabled_units,
+    list_disabled_units,
+)
 from sengu.experiments.config_files.assembly.config import Config, Instance
 from sengu.experiments.config_files.assembly.drop_ins import merge_drop_ins
 from sengu.experiments.config_files.assembly.lone_containers import apply_lone_containers
@@ -65,10 +69,11 @@ _HOSTNAME: Final = re.compile(r"(?m)^[^#\n]*ansible_(?:hostname|fqdn) *[=!]= *['
 def collect_configs(run: PlaybookRun, parse: Parser) -> list[Config]:
     """Return the configurations of all hosts, including those that commands create."""
     marks = {name: mark for name, mark in run.inventory.marks.items() if not is_generic_host(name)}
+    disabled = [*list_disabled_units(host.shell.commands) for host in run.hosts.values()]
     configs: list[Config] = []
     for name, mark in marks.items():
         instance = Instance(mark, inventory=run.inventory.file)
-        configs += _collect_host_configs(run.hosts[name], instance, parse)
+        configs += _collect_host_configs(run.hosts[name], instance, parse, disabled)
     configs += _assume_missing_roles(run, configs)
     configs = merge_aliases(run.inventory, configs)
 
@@ -172,13 +177,16 @@ def _find_unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
         yield from ((name, Path(file).name) for name in names if name not in known)
 
 
-def _collect_host_configs(host: Host, instance: Instance, parse: Parser) -> list[Config]:
+def _collect_host_configs(
+    host: Host, instance: Instance, parse: Parser, disabled_units: list[str]
+) -> list[Config]:
     """Return one configuration for each program of a host; for Redis, one for each port."""
     files = merge_drop_ins(list(_parse_files(host, parse)), is_one_host=True)
     from_commands = _collect_other_configs(host, instance, files)
+    found = apply_lone_containers([*files, *read_docker_runs(host.shell), *from_commands])
 
     by_key: dict[tuple[object, ...], Config] = {}
-    for config in apply_lone_containers([*files, *read_docker_runs(host.shell), *from_commands]):
+    for config in apply_disabled_units(found, host.shell.commands, instance.mark, disabled_units):
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
             key: tuple[object, ...] = (program, config.hosts[0])

@@ -29,7 +29,8 @@ _HARMLESS_MODULES: Final = re.compile(
     r"|debug|assert|fail|pause|ping|wait_for\w*|uri|setup|gather_facts|cron|sysctl"
     r"|ufw|firewalld|iptables|se(?:linux|boolean|port|fcontext)\w*|pam_limits|mount|hostname|timezone"
     r"|reboot|locale_gen|modprobe|alternatives|openss[lh]\w+|x509\w+|\w+_(?:user|db|info|facts|privs)"
-    r"|postgresql_(?:ext|ping|query|owner|schema)|docker_(?:image|network|volume|login)\w*"
+    r"|postgresql_(?:ext|ping|query|owner|schema)"
+    r"|(?:docker|podman)_(?:image|network|volume|login)\w*"
 )
 _FILE_ARGUMENTS: Final = (
     r"dest|path|destfile|name|owner|group|mode|backup|validate|se\w+|attributes|follow|free_form"
@@ -122,3 +123,12 @@ def find_unknown_settings(text: str) -> Iterator[tuple[str, int]]:
         setting = re.match(r"(\w+) *[=:]", line)
         if setting and section in ("[defaults]", "[tags]") and not _SETTINGS.fullmatch(setting[1]):
             yield setting[1], number
+
+
+def find_unknown_supervisor(module: str, arguments: Variables) -> str:
+    """Return the argument with which Podman hands a known program's container to systemd."""
+    if module != "podman_container" or not COMPONENT_NAME.search(str(arguments.get("image"))):
+        return ""
+    if arguments.get("state") == "quadlet":
+        return "state: quadlet"
+    return "generate_systemd" if arguments.get("generate_systemd") else ""

@@ -5,16 +5,24 @@ Sources: Ansible's "Understanding variable precedence", "Special Variables" and 
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from typing import Any, Final, NamedTuple
+
+from jinja2 import Undefined
 
 from sengu.experiments.config_files.assembly.ansible.filters import FILTERS, flatten
 from sengu.experiments.config_files.assembly.ansible.hosts import AnsibleInventory
 from sengu.experiments.config_files.assembly.ansible.jinja import JinjaRenderer, Scope
 from sengu.experiments.config_files.assembly.ansible.modules import Host
-from sengu.experiments.config_files.assembly.ansible.sources import Sources, Variables, as_mapping
+from sengu.experiments.config_files.assembly.ansible.sources import (
+    Sources,
+    Variables,
+    as_list,
+    as_mapping,
+)
 from sengu.experiments.config_files.base.hosts import is_generic_host
 from sengu.experiments.config_files.base.shell.files import Files, join_lines
 from sengu.experiments.config_files.base.shell.interpreter import Shell
@@ -24,6 +32,19 @@ _OWN_ADDRESS: Final = re.compile(
     r"ansible_(?:ssh_)?host|(?:\w*(?:private|internal|local|node|my|host)_?)?ip(?:_?addr\w*)?"
 )
 """Variables that hold a host's address, unless several hosts have the same value."""
+
+_COMBINATIONS: Final[dict[str, Callable[..., list[Any]]]] = {
+    **dict.fromkeys(
+        ("nested", "cartesian"),
+        lambda *lists: [flatten(row, 1) for row in FILTERS["product"](*map(as_list, lists))],
+    ),
+    "together": lambda *lists: [flatten(row, 1) for row in FILTERS["zip_longest"](*lists)],
+    "indexed_items": lambda *items: [list(pair) for pair in enumerate(flatten(items, 1))],
+    "subelements": lambda items, path, flags=None: FILTERS["subelements"](
+        items, path, as_mapping(flags).get("skip_missing", False)
+    ),
+}
+"""The lookups that combine lists, as functions of their terms."""
 
 
 class Frame(NamedTuple):
@@ -36,6 +57,7 @@ class Frame(NamedTuple):
         variables: the variables of the play and its roles.
         task_variables: the variables of the enclosing blocks and the task.
         gap: set if it is uncertain whether the task runs.
+        loop_gap: set inside a loop whose items are unknown.
     """
 
     file: str
@@ -46,6 +68,7 @@ class Frame(NamedTuple):
     depth: int = 0
     task_variables: Variables = {}  # noqa: RUF012
     gap: Gap | None = None
+    loop_gap: Gap | None = None
 
     def search(self, *kinds: str) -> list[Path]:
         """Return the search path for a kind of file, such as ``templates``."""
@@ -203,6 +226,9 @@ class InventoryState:
                 return FILTERS["dict2items"](as_mapping(first))
             case "items" | "list" | "flattened":
                 return flatten(terms, 1)
+            case _ if kind in _COMBINATIONS and all(map(_is_defined, terms)):
+                with suppress(LookupError, TypeError, ValueError, OverflowError):
+                    return _COMBINATIONS[kind](*terms)
         return self.renderer.environment.undefined("a lookup", name=f"lookup_{kind}")
 
     def find(self, name: object, directories: Sequence[Path]) -> str:
@@ -213,6 +239,10 @@ class InventoryState:
             if file := self.sources.find(pattern, directories):
                 return file
         return ""
+
+
+def _is_defined(term: object) -> bool:
+    return not isinstance(term, Undefined)
 
 
 def _expand_sequence(term: str) -> list[str] | None:

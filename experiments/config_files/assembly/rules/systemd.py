@@ -6,6 +6,7 @@ from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.programs import SYSTEMD
 from sengu.experiments.config_files.assembly.unit_supervision import list_dependencies
 from sengu.experiments.config_files.base.findings import Breach, rule
+from sengu.experiments.config_files.base.formats.unit_files import IGNORED
 from sengu.experiments.config_files.programs.mysqlfailover.instructions import RENDERER
 from sengu.experiments.config_files.programs.sentinel.rules import find_servers_without_persistence
 
@@ -55,3 +56,21 @@ def stops_with_dependency(deployment: Deployment) -> Iterator[Breach]:
             values=f"{dependency.program}: {dependency.option}={dependency.name}",
             instead=f"Wants={dependency.name} in this file; a drop-in cannot remove a dependency",
         )
+
+
+@rule(
+    "warning",
+    "systemd ignores this line",
+    happens="Names are case-sensitive and belong to one section. Quotes and a trailing comment are "
+    "part of the value. systemd logs the line and uses the default, and so does the simulation.",
+    source="https://www.freedesktop.org/software/systemd/man/latest/systemd.syntax.html",
+)
+def unit_line_ignored(deployment: Deployment) -> Iterator[Breach]:
+    """Find the options of a known program's unit that are misspelt, misplaced or quoted."""
+    for config in deployment.of(SYSTEMD):
+        if config.supervision is None:
+            continue
+
+        for line in (*section.each(IGNORED) for section in config.root.inside):
+            _, text, correct_form = line.words
+            yield Breach(line.mark, f"{config.supervision.program}: {text}", correct_form)

@@ -2,6 +2,7 @@
 
 lines.py      one directive per line
 sections.py   formats with sections, such as INI
+unit_files.py systemd's units, and the lines that it ignores
 persisted.py  the variables saved by MySQL's ``SET PERSIST``
 hcl.py        HCL and JSON
 mappings.py   YAML, parsed to directives

@@ -1,11 +1,10 @@
-"""Parse formats with sections: ``haproxy.cfg``, ``my.cnf`` and systemd's unit files.
+"""Parse formats with sections: ``haproxy.cfg`` and ``my.cnf``.
 
-Sources: HAProxy's manual, section 2.2 (quoting and escaping); MySQL's manual, "Using Option Files";
-systemd.syntax(7).
+Sources: HAProxy's manual, section 2.2 (quoting and escaping); MySQL's manual, "Using Option Files".
 """
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Final
 
 from sengu.experiments.config_files.base.directives import Directive
@@ -37,35 +36,9 @@ def normalise_option(line: Directive) -> Directive:
     return Directive((option_name(name), *values), line.mark, is_loose=is_loose)
 
 
-def read_unit(text: str, name: str) -> Directive:
-    """Parse a systemd unit, in which comments take a whole line.
-
-    A trailing backslash joins a line to the next non-comment line.
-    """
-    return _parse_sections(_join_continuations(numbered_lines(text, name)), name)
-
-
 def _strip_comment(line: str) -> str:
     match = _VALUE.match(line)
     return match[0] if match and line[0] not in "#;" else line
-
-
-def _join_continuations(lines: Iterable[tuple[Mark, str]]) -> Iterator[tuple[Mark, str]]:
-    pending: tuple[Mark, str] | None = None
-    for mark, line in lines:
-        if line[0] in "#;":
-            continue
-
-        start, prefix = pending or (mark, "")
-        logical_line = f"{prefix}{line}"
-        if line.endswith("\\"):
-            pending = (start, f"{logical_line[:-1].rstrip()} ")
-        else:
-            pending = None
-            yield start, logical_line
-
-    if pending is not None:
-        yield pending
 
 
 def _parse_sections(lines: Iterable[tuple[Mark, str]], name: str) -> Directive:

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
+from functools import partial
 from glob import escape
 from itertools import takewhile
 from typing import Final, NamedTuple
@@ -368,7 +369,7 @@ class _Path:
         for stage in stages:
             streams = _Streams(output, [], self._streams.stderr)
             with self._using(streams):
-                statuses.append(self._run_subshell(lambda stage=stage: self._run_stage(stage)))
+                statuses.append(self._run_subshell(partial(self._run_stage, stage)))
             output = streams.stdout
         self._streams.stdout += output
 
@@ -468,8 +469,12 @@ class _Path:
         if not has_word_list or not all(map(is_known, values)):
             raise _UnsupportedError
 
-        name = field_text(node, "variable")
-        return self._run_loop(node, (self._assign(name, value) for value in values))
+        def iterations() -> Iterator[str]:
+            for value in values:
+                self._assign(field_text(node, "variable"), value)
+                yield value
+
+        return self._run_loop(node, iterations())
 
     def _on_while_statement(self, node: Node) -> Status:
         condition = node.children_by_field_name("condition")

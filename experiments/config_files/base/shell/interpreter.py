@@ -40,7 +40,7 @@ _FLAG_C: Final = re.compile(r"-\w*c\w*")
 
 _READ_ONLY_COMMANDS: Final = re.compile(
     r"ch(?:mod|own|grp)|ls|stat|touch|mkdir|diff|head|tail|wc|sha\d+sum|md5sum|log\w*|wait.*"
-    r"|docker.*|podman|kubectl|scp|systemctl|supervisor\w+|.*entrypoint.*|.*\.sh|(?:redis|valkey"
+    r"|docker.*|podman.*|kubectl|scp|systemctl|supervisor\w+|.*entrypoint.*|.*\.sh|(?:redis|valkey"
     r"|keydb|mysql|maria|patroni|postgres|psql|etcd|consul|haproxy|keepalived|proxysql|orchestrator"
     r"|garbd|pgbouncer|dnsmasq|vip-manager).*"
 )

@@ -96,8 +96,8 @@ def _check_registered(host: str, mark: Mark, registered: dict[str, set[str]]) ->
 @rule(
     "error",
     "The name of a master points to a replica",
-    happens="New connections go to the replica, even when nothing has failed. It refuses every "
-    "write or, unless it is read-only, accepts writes that the master never gets.",
+    happens="New connections go to the replica, even when nothing has failed. Their writes "
+    "fail or, unless it is read-only, are accepted and never reach the master.",
     source=_CONSUL_DNS,
     effect="simulated",
 )

@@ -86,7 +86,9 @@ def _add(draft: Draft) -> None:
     _leave_out_failing_agents(draft)
 
     servers = draft.groups["consul", ""].listed
-    block: dict[str, Any] = {**draft.version_option("consul", "1.19.2"), "servers": servers}
+    needs_pre_vote = bool(_find_lines(configs, "raft_prevote_disabled"))
+    version = draft.version_option("consul", "1.20.2" if needs_pre_vote else "1.19.2")
+    block: dict[str, Any] = {**version, "servers": servers}
     block |= _draft_agent_options(draft, group_by_agent(configs), block["version"])
 
     dns_config = _draft_dns_config(draft, answering, block["version"])

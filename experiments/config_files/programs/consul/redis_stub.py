@@ -17,15 +17,15 @@ from sengu.experiments.config_files.base.shell.expansion import is_known
 from sengu.experiments.config_files.base.shell.filters import Result
 
 
-class ServerState(NamedTuple):
+class RoleReplies(NamedTuple):
     """The reply to ROLE, and the first fields of INFO replication; both are empty if it is dead."""
 
     role: str
     replication: str
 
 
-def _replica(link: str, state: str, age: str) -> ServerState:
-    return ServerState(
+def _replica(link: str, state: str, age: str) -> RoleReplies:
+    return RoleReplies(
         role=f"slave\n192.0.2.1\n6379\n{state}\n1400\n",
         replication=f"role:slave master_host:192.0.2.1 master_port:6379 master_link_status:{link} "
         f"master_last_io_seconds_ago:{age} master_sync_in_progress:0 slave_read_repl_offset:1400 "
@@ -34,15 +34,15 @@ def _replica(link: str, state: str, age: str) -> ServerState:
     )
 
 
-MASTER: Final = ServerState(
+MASTER: Final = RoleReplies(
     role="master\n1400\n192.0.2.2\n6379\n1400\n",
     replication="role:master connected_slaves:1 "
     "slave0:ip=192.0.2.2,port=6379,state=online,offset=1400,lag=0",
 )
-LONE_MASTER: Final = ServerState("master\n1400\n\n", "role:master connected_slaves:0")
+LONE_MASTER: Final = RoleReplies("master\n1400\n\n", "role:master connected_slaves:0")
 REPLICA: Final = _replica("up", "connected", "1")
 ORPHANED_REPLICA: Final = _replica("down", "connect", "-1 master_link_down_since_seconds:9")
-DEAD: Final = ServerState("", "")
+DEAD: Final = RoleReplies("", "")
 
 _CLIENTS: Final = ("redis-cli", "valkey-cli", "keydb-cli")
 _LONG_OPTIONS: Final = (
@@ -76,7 +76,7 @@ class RedisStub:
     """
 
     server: LocalServer
-    state: ServerState
+    state: RoleReplies
     listed: int = 1
     was_asked: bool = False
 

@@ -136,7 +136,7 @@ def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
     "error",
     "Clients stay connected to a database that is no longer the leader",
     happens="HAProxy routes only new connections to the new leader. Open connections hang if the "
-    "old host is unresponsive, and their writes are rejected if it has become a replica.",
+    "old host is unresponsive, and their writes fail or are lost if it has become a replica.",
     source="https://github.com/patroni/patroni/issues/421",
     effect="simulated",
 )
@@ -166,8 +166,8 @@ def _keeps_sessions(server: ServerLine) -> bool:
 @rule(
     "error",
     "HAProxy sends writes to replicas",
-    happens="The check also passes on replicas, so clients reach any server. Writes fail on those "
-    "that are read-only.",
+    happens="The check also passes on replicas, so clients reach any server. On a replica, "
+    "writes fail or are lost.",
     source="https://patroni.readthedocs.io/en/latest/rest_api.html",
     effect="simulated",
 )

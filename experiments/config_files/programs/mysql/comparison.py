@@ -12,6 +12,7 @@ from sengu.experiments.config_files.programs.mysql.reader import (
     READ_ONLY,
     SERVER,
     SYNONYM,
+    is_mariadb,
     is_on,
     is_persisted,
     is_server_specific,
@@ -29,6 +30,11 @@ _ACKNOWLEDGES: Final = "rpl-semi-sync-slave-enabled"
 _TIMEOUT: Final = "rpl-semi-sync-master-timeout"
 _COUNT: Final = "rpl-semi-sync-master-wait-for-slave-count"
 _WAIT_POINT: Final = "rpl-semi-sync-master-wait-point"
+_MARIADB_DEFAULTS: Final[dict[str, object]] = {"sync-binlog": 0, _WAIT_POINT: "AFTER_COMMIT"}
+"""Where MariaDB differs from MySQL 5.7. Source: the pages of these variables under
+https://mariadb.com/docs/server/ref/mdb/system-variables/.
+"""
+
 _WAIT_OPTIONS: Final = (_TIMEOUT, _COUNT, _WAIT_POINT, "rpl-semi-sync-master-wait-no-slave")
 
 _REPLICA_OPTIONS: Final = ("skip-slave-start", "slave-net-timeout", "master-retry-count")
@@ -145,12 +151,16 @@ def merge_replication_options(
         decides = [_ACKNOWLEDGES] if server in (acknowledging or replicas) else []
         compared.append(server._replace(exempt=unused, decides=decides))
 
+    runs_mariadb = any(is_mariadb(draft.deployment, section) for section in sections)
+    own_defaults = _MARIADB_DEFAULTS if runs_mariadb else {}
     options = draft.merge_options(
         SERVER,
         compared,
-        defaults=lambda: _list_defaults(version),
+        defaults=lambda: _list_defaults(version) | own_defaults,
         consequences=_list_consequences(waiting, acknowledging),
     )
+    for key, value in own_defaults.items():
+        options.setdefault(key, Sourced(value, "the default of MariaDB"))
     if is_by_role and _WAITS in options:
         options[_WAITS] = Sourced("master", options[_WAITS].origin)
     return options

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.formats.lines import numbered_lines
-from sengu.experiments.config_files.base.formats.sections import read_unit
+from sengu.experiments.config_files.base.formats.unit_files import read_unit
 from sengu.experiments.config_files.base.hosts import host_of
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.programs.dnsmasq.reader import DNSMASQ_FILES, Forwarder

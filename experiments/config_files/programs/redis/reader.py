@@ -33,6 +33,7 @@ from sengu.experiments.config_files.programs.redis.start_command import (
     master_line,
 )
 from sengu.models.base.spec.sourced import Sourced
+from sengu.models.redis.versions import HAS_LARGE_BACKLOG, LARGE_BACKLOG_BYTES
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -263,6 +264,8 @@ def build_block(draft: Draft, group: Group) -> dict[str, Any]:
     version = draft.version_option("redis")
     roles = draft.role_options(group.hosts, "master", "replicas")
     block = version | roles | options
+    if len(group.hosts) > 1:
+        _report_writable_replicas(draft, servers)
 
     # Priorities are listed by host only if they differ.
     priorities = _read_priorities(draft, group)
@@ -275,6 +278,20 @@ def build_block(draft: Draft, group: Group) -> dict[str, Any]:
         block["replica-priorities"] = priorities
 
     return block | draft.supervision_options("redis-server", group.hosts[0])
+
+
+def find_writable_line(lines: Sequence[Directive]) -> Directive | None:
+    """Return the line with which a server accepts writes as a replica; the last one counts."""
+    settings = [line for line in lines if line.words[0] in ("replica-read-only", "slave-read-only")]
+    line = _strip_comment(settings[-1]) if settings else None
+    return line if line and line.value.lower() == "no" else None
+
+
+def _report_writable_replicas(draft: Draft, servers: Sequence[ServerSettings]) -> None:
+    lines = (find_writable_line(server.lines) for server in servers)
+    if line := next(filter(None, lines), None):
+        setting = f"{line.words[0]} no at {draft.place(line)}"
+        draft.decisive.append(f"that no client writes to a replica ({setting})")
 
 
 def _read_priorities(draft: Draft, group: Group) -> dict[str, Sourced]:
@@ -328,7 +345,10 @@ def server_options(
     def list_defaults() -> dict[str, object]:
         spec = SERVER.default_spec(draft.version_option("redis").get("version"))
         save = " ".join(str(number) for rule in spec.save_rules for number in rule)
-        return {"save": save, "repl-diskless-sync": spec.diskless}
+        defaults: dict[str, object] = {"save": save, "repl-diskless-sync": spec.diskless}
+        if HAS_LARGE_BACKLOG.applies_to(spec.version):
+            defaults["repl-backlog-size"] = LARGE_BACKLOG_BYTES
+        return defaults
 
     masters = [server for server in servers if server.is_master]
     files = [Directive((), master.mark, tuple(master.lines)) for master in masters]

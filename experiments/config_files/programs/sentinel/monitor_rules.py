@@ -64,9 +64,9 @@ def hostname_blocks_failover(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "The Sentinels monitor a replica",
-    happens="They send clients to a read-only server, and discover no replica to promote. If they "
-    "have saved known-replica lines, this is a warning: writes fail whenever that server starts "
-    "with this file, until they have replaced it. This is not simulated.",
+    happens="They send clients to that replica, and discover no other one to promote. If they "
+    "have saved known-replica lines, this is a warning: writes fail or are lost whenever that "
+    "server starts with this file, until they have replaced it. This is not simulated.",
     source="https://github.com/redis/redis/blob/7.0.15/src/sentinel.c",
     effect="blocks failover",
 )

@@ -73,7 +73,9 @@ if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.inventory import Inventory
 
 MASTER: Final = Options(
-    "sentinel.SentinelSpec", exclude=("quorum", "started_apart", "started_ago", "stale_entries")
+    "sentinel.SentinelSpec",
+    synonyms={"master": "primary"},
+    exclude=("quorum", "started_apart", "started_ago", "stale_entries"),
 )
 
 SHARED_MASTERS: Final = "shared-masters"

@@ -39,9 +39,9 @@ _WARNING: Final = "each file needs its server's current role, which a failover m
     "warning",
     "Redis forgets a failover when it restarts",
     happens="Sentinel saves each new role with CONFIG REWRITE, which these servers do not see at "
-    "their next start. A promoted server returns as a replica, and writes fail until another "
-    "failover. The old master returns as a master; if all restart while it is stale, the writes "
-    "since the failover are lost.",
+    "their next start. A promoted server returns as a replica, and writes fail or are lost until "
+    "another failover. The old master returns as a master; if all restart while it is stale, the "
+    "writes since the failover are lost.",
     source="https://github.com/redis/redis/blob/7.0.15/src/sentinel.c",
 )
 def restart_forgets_failover(deployment: Deployment) -> Iterator[Breach]:

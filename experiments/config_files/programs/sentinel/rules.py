@@ -11,7 +11,13 @@ from sengu.experiments.config_files.base.placeholders import is_filled_in
 from sengu.experiments.config_files.base.supervision import Supervision, Syntax
 from sengu.experiments.config_files.base.values import is_enabled, read_int
 from sengu.experiments.config_files.programs.redis.instructions import RENDERER
-from sengu.experiments.config_files.programs.redis.reader import REDIS_FILES, min_replicas_line
+from sengu.experiments.config_files.programs.redis.reader import (
+    REDIS_FILES,
+    drop_included,
+    find_writable_line,
+    min_replicas_line,
+    multi_master_line,
+)
 from sengu.experiments.config_files.programs.redis.start_command import master_line
 from sengu.experiments.config_files.programs.sentinel.blockers import find_host_doubt
 from sengu.experiments.config_files.programs.sentinel.instructions import format_set
@@ -31,6 +37,8 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 _NO_PERSISTENCE: Final = 'save "", appendonly no'
 _DEFAULT_DOWN_AFTER_S: Final = 30
 """The default of ``down-after-milliseconds`` in ``sentinel.conf``."""
+
+_KEEP_DOWN_REPORTS: Final = ("9.1.0", "9.1.1", "9.1.2", "9.1.3")
 
 _FAILOVER_S: Final = 5
 """Heuristic: enough time for the Sentinels to agree, promote a replica and repoint the others."""
@@ -133,6 +141,46 @@ def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
         term = "slaves" if _uses_old_names(deployment, config) else "replicas"
         if breach := _check_min_replicas(config, topology, term):
             yield breach
+
+
+@rule(
+    "warning",
+    "A replica accepts writes, and loses them",
+    happens="A client that stays on a demoted master, or reaches any other replica, gets no error. "
+    "Its writes never reach the master, and vanish at the next resync. This is not simulated.",
+    source=f"{_DOCS}/replication.md#read-only-replica",
+)
+def replica_accepts_writes(deployment: Deployment) -> Iterator[Breach]:
+    """Find ``replica-read-only no`` on a server that is a replica, or that can become one."""
+    configs = drop_included(deployment.of(REDIS_FILES))
+    if not deployment.of(SENTINEL_FILES) and not any(master_line(each.root) for each in configs):
+        return
+
+    for config in configs:
+        line = find_writable_line(config.root.inside)
+        if line and not multi_master_line(config):
+            option = line.words[0]
+            yield Breach(line.mark, f"{option} no", f"{option} yes")
+
+
+@rule(
+    "warning",
+    "One Sentinel of this release can start a failover alone",
+    happens="It keeps its peers' reports that a master is down for as long as the master is "
+    "healthy. After one failover, a Sentinel that loses its link reaches the quorum with these old "
+    "reports, and replaces a healthy master. This is not simulated.",
+    source="https://github.com/valkey-io/valkey/pull/4913",
+)
+def stale_down_reports(deployment: Deployment) -> Iterator[Breach]:
+    """Find Sentinels of Valkey 9.1.0 to 9.1.3."""
+    for config in deployment.of(SENTINEL_FILES):
+        release = deployment.release("valkey")
+        if config.instance and config.instance.release and "valkey" not in deployment.versions:
+            release = config.instance.release
+
+        if release and release.program == "valkey" and release.number in _KEEP_DOWN_REPORTS:
+            mark = (release.line or config.root).mark
+            yield Breach(mark, f"Valkey {release.number}", "Valkey 9.1.4 or later")
 
 
 def _check_min_replicas(

@@ -325,7 +325,7 @@ def test_a_rescue_section_sets_hosts_up(tmp_path: Path) -> None:
     install = "    - template: src=my.cnf.j2 dest=/etc/my.cnf\n"
     summary = summarise(read(tmp_path, CLUSTER | tasks(block + install)))
     assert summary.read == ["Galera on a, b, c (hosts)"]
-    assert not any("no task installs" in guess for guess in summary.guesses)
+    assert not any("task was not found" in guess for guess in summary.guesses)
 
 
 def test_a_template_may_strip_the_indentation_of_its_tags(tmp_path: Path) -> None:

@@ -241,6 +241,9 @@ ELSEWHERE = {
 """Rules with a test of their own above."""
 
 NOT_SIMULATED = {
+    "a design has no text that a program could ignore": {"unit-line-ignored"},
+    "replicas are read-only": {"replica-accepts-writes"},
+    "Sentinels forget the reports of their peers": {"stale-down-reports"},
     "no program stops with another": {"stops-with-dependency"},
     "a program that does not start, or finds no other": {
         "fail-check-with-retry",

@@ -217,6 +217,7 @@ server = true
 bootstrap_expect = 3
 datacenter = "paris"
 performance { raft_multiplier = 2 }
+raft_prevote_disabled = true
 gossip_lan { probe_interval = "2s", suspicion_mult = 3 }
 dns_config { allow_stale = false, max_stale = "10s", only_passing = true, node_ttl = "5s" }
 service {

@@ -107,6 +107,7 @@ def test_every_rule_is_tried() -> None:
     without_files = {"site-spelled-twice"}  # see test_site_names.py
     without_files.add("master-name-on-replica")  # see test_loose_ends.py
     without_files.add("loopback-bound-first")  # needs --version; see sentinel/test_access.py
+    without_files.add("stale-down-reports")  # needs a version; see test_releases.py
     assert {rule.name for rule in RULES} == {*CASES, *without_files}
 
 

@@ -225,12 +225,13 @@ def test_only_a_policy_starts_a_container_at_boot(policy, fails_over, tmp_path: 
     ("command", "delay_s"),
     [("docker compose -f /srv/compose.yaml up", None), ("docker start -a a", 3)],
 )
-def test_a_unit_can_start_a_container(command: str, delay_s: float | None, tmp_path: Path) -> None:
+@pytest.mark.parametrize("install", ["[Install]\nWantedBy=multi-user.target\n", ""])
+def test_a_unit_can_start_a_container(command, delay_s, install, tmp_path: Path) -> None:
     """If this fails, containers that systemd starts would seem to stay stopped after a reboot."""
-    unit = f"[Service]\nExecStart=/usr/bin/{command}\nRestart=always\nRestartSec=3\n"
+    unit = f"[Service]\nExecStart=/usr/bin/{command}\nRestart=always\nRestartSec=3\n{install}"
     redis = design_of(write(project(tmp_path), {"shop.service": unit})).redis["kv"]
 
-    assert redis.start_at_boot == "always"
+    assert redis.start_at_boot == ("always" if install else "never")
     assert (redis.restart and redis.restart.mean_s) == delay_s
 
 

@@ -124,16 +124,19 @@ def test_a_renamed_option_has_both_names_above_its_line(
     assert f"# {note}" not in print_for_files(files, known, setting)
 
 
-def test_mariadb_gets_only_its_own_options() -> None:
-    """If this fails, MariaDB would not start, or would commit before a replica has the write."""
-    keys = ("gtid-mode=yes", "super-read-only=yes", "master-retry-count=500")
+@pytest.mark.parametrize("wait_point", ["", "AFTER_SYNC"])
+def test_mariadb_gets_only_its_own_options(wait_point: str) -> None:
+    """If this fails, MariaDB would not start, or would commit at another point than simulated."""
+    keys = ["gtid-mode=yes", "super-read-only=yes", "master-retry-count=500"]
+    if wait_point:
+        keys.append(f"rpl-semi-sync-master-wait-point={wait_point}")
     settings = [*SEMI_SYNC, *(f"mysql.mysql.{key}" for key in keys)]
     lines = print_for_files(mysql_pair(), "mariadb=10.11.6", *settings)
     assert sorted(without_comments(lines)) == [
         "master_retry_count = 500",
         "read_only = ON",
         "rpl_semi_sync_master_enabled = ON",
-        "rpl_semi_sync_master_wait_point = AFTER_SYNC",
+        f"rpl_semi_sync_master_wait_point = {wait_point or 'AFTER_COMMIT'}",
         "rpl_semi_sync_slave_enabled = ON",
     ]
     assert "MASTER_USE_GTID = slave_pos" in "".join(lines)

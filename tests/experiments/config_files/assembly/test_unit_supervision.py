@@ -1,6 +1,8 @@
 """systemd's units: their drop-ins, what they restart, what dies with them, and what they need."""
 
 import json
+import re
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -9,6 +11,7 @@ import sengu
 from sengu.experiments.api.configs import read_deployment
 from sengu.experiments.config_files.inputs.drafts.build import summarise
 from tests.support.deployments import design_of, rules, write
+from tests.support.machine import require_program
 
 HOSTS = {"r1": "192.0.2.11", "r2": "192.0.2.12", "r3": "192.0.2.13"}
 SENTINEL = "sentinel monitor kv 192.0.2.11 6379 2\nsentinel down-after-milliseconds kv 5000\n"
@@ -79,6 +82,13 @@ DROP_INS = {
     ),
     "of a shared unit": ({"redis.service": UNIT, "*/redis.service.d/a.conf": ALWAYS}, 0.1),
     "shared by all": ({"*/redis.service": UNIT, "common/redis.service.d/a.conf": ALWAYS}, 0.1),
+    "under an alias": (
+        {
+            f"*{LIB}/redis-server.service": f"{UNIT}Restart=always\n[Install]\nAlias=redis.service",
+            f"*{ETC}/redis.service.d/a.conf": wait("2"),
+        },
+        2,
+    ),
     "of an instance": ({"*/redis@.service": UNIT, "*/redis@kv.service.d/a.conf": ALWAYS}, 0.1),
     "of a prefix": ({"*/redis-kv.service": UNIT, "*/redis-.service.d/a.conf": ALWAYS}, 0.1),
     "of every service": ({"*/redis.service": UNIT, "*/service.d/a.conf": ALWAYS}, 0.1),
@@ -127,24 +137,172 @@ def test_a_drop_in_stays_on_its_host(unit: str, tmp_path: Path) -> None:
     assert {LOSS, "servers-differ"} <= rules(folder)
 
 
-def test_ansible_writes_a_drop_in(tmp_path: Path) -> None:
-    """If this fails, a role's override is lost with the path that its task gives it."""
+def playbook(folder: Path, *tasks: dict[str, object], units: dict[str, str] | None = None) -> Path:
+    """Write a playbook that installs Redis, Sentinel and these units, and then runs the tasks."""
     copies = {
         "/etc/redis/redis.conf": 'save ""\nreplicaof 192.0.2.11 6379\n',
         "/etc/redis/sentinel.conf": SENTINEL,
+        **(units or {}),
+    }
+    installs = [{"copy": {"dest": path, "content": text}} for path, text in copies.items()]
+    inventory = "".join(f"{host} ansible_host={address}\n" for host, address in HOSTS.items())
+    plays = f"- hosts: cache\n  tasks: {json.dumps([*installs, *tasks])}\n"
+    return write(folder, {"hosts.ini": f"[cache]\n{inventory}", "site.yml": plays})
+
+
+def test_ansible_writes_a_drop_in(tmp_path: Path) -> None:
+    """If this fails, a role's override is lost with the path that its task gives it."""
+    units = {
         f"{ETC}/redis.service": UNIT,
         f"{ETC}/redis-sentinel.service": SENTINEL_UNIT,
         f"{ETC}/redis.service.d/override.conf": ALWAYS + wait("2"),
     }
-    tasks = [{"copy": {"dest": path, "content": text}} for path, text in copies.items()]
-    inventory = "".join(f"{host} ansible_host={address}\n" for host, address in HOSTS.items())
-    playbook = f"- hosts: cache\n  tasks: {json.dumps(tasks)}\n"
-    design = design_of(
-        write(tmp_path, {"hosts.ini": f"[cache]\n{inventory}", "site.yml": playbook})
-    )
+    design = design_of(playbook(tmp_path, units=units))
 
     assert design.redis["kv"].restart.mean_s == 2
     assert design.sentinel["kv"].restart is None
+
+
+IGNORED_LINES = {
+    'Restart=always\nRestartSec="60"': 0.1,
+    "Restart=always\nRestartsec=60": 0.1,
+    "Restart=always\nrestartsec=60": 0.1,
+    "Restart=always\nRestart_Sec=60": 0.1,
+    "Restart=always\nRestartSec=60 # after a failover": 0.1,
+    "Restart=always\nRestartSec=40\nRestartSec='60'": 40,
+    "Restart=always\n[Install]\nRestartSec=60": 0.1,
+    "Restart=always\n[service]\nRestartSec=60": 0.1,
+    'Restart="always"': None,
+    "Restart=Always": None,
+    "restart=always": None,
+}
+
+
+@pytest.mark.parametrize("lines", IGNORED_LINES)
+def test_a_line_that_systemd_ignores_has_no_effect(lines: str, tmp_path: Path) -> None:
+    """If this fails, a delay that systemd never applies hides a total loss of data."""
+    folder = cache(tmp_path, {"redis.service": UNIT + lines})
+
+    assert read_delay_s(folder) == IGNORED_LINES[lines]
+    assert "unit-line-ignored" in rules(folder)
+    assert (LOSS in rules(folder)) == (IGNORED_LINES[lines] == 0.1)
+    assert list_uncertain(folder) == ""
+
+
+@pytest.mark.parametrize("lines", [*IGNORED_LINES, "Restart = always\nRestartSec = 1min"])
+def test_systemd_ignores_the_same_lines(lines: str, tmp_path: Path) -> None:
+    """If this fails, sengu's reading of a unit differs from that of systemd itself."""
+    command = [require_program("systemd-analyze"), "verify", "--man=no", "./redis.service"]
+    cache(tmp_path, {"redis.service": f"[Service]\nExecStart=/bin/true\n{lines}\n"})
+    log = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stderr
+
+    assert ("unit-line-ignored" in rules(tmp_path)) == bool(re.search(r"redis.service:\d", log))
+
+
+@pytest.mark.parametrize(
+    ("lines", "delay_s"),
+    [
+        ("ExecStartPre=/bin/sleep 60", 60.1),
+        ("RestartSec=10\nExecStartPre=-/usr/bin/sleep 1m\nExecStartPre=sleep 5", 75),
+        ("ExecStartPre=/bin/sh -c 'echo waiting; sleep 45'", 45.1),
+        ("ExecStopPost=/bin/sleep 30", 30.1),
+        ("TimeoutStartSec=5min\nExecStartPre=/bin/sleep 120", 120.1),
+        ("ExecStart=\nExecStart=/bin/sh -c 'sleep 20 && exec redis-server /etc/r.conf'", 20.1),
+        ("ExecStartPre=/bin/sleep 60\nExecStartPre=", 0.1),
+        ("ExecStartPost=/bin/sleep 60", 0.1),
+        ("ExecStartPre=/bin/sh -c 'until test -d /data; do sleep 60; done'", 0.1),
+    ],
+)
+def test_a_sleep_delays_the_restart(lines: str, delay_s: float, tmp_path: Path) -> None:
+    """If this fails, a server that waits for the failover is said to wipe its replicas."""
+    folder = cache(tmp_path, {"redis.service": f"{UNIT}Restart=always\n{lines}"})
+
+    assert read_delay_s(folder) == pytest.approx(delay_s)
+    assert (LOSS in rules(folder)) == (delay_s == 0.1)
+    assert list_uncertain(folder) == ""
+
+
+@pytest.mark.parametrize(
+    "command", ["/bin/sleep $DELAY", "/bin/sleep 120", "/bin/sh -c 'test -f /x || sleep 60'"]
+)
+def test_an_unknown_sleep_is_inconclusive(command: str, tmp_path: Path) -> None:
+    """If this fails, a delay that may apply, or that prevents the start, is silently dropped."""
+    folder = cache(tmp_path, {"redis.service": f"{UNIT}Restart=always\nExecStartPre={command}"})
+    assert "redis.service:4" in list_uncertain(folder)
+
+
+INSTALL = "[Install]\nWantedBy=multi-user.target\n"
+WANTS = "[Unit]\nWants=redis.service\n"
+
+
+@pytest.mark.parametrize(
+    ("units", "policy"),
+    [
+        ({"redis.service": UNIT + INSTALL}, "always"),
+        ({"redis.service": UNIT}, "never"),
+        ({"redis.service": UNIT + "[Install]\nAlias=kv.service\n"}, "never"),
+        ({"redis.service": UNIT, "redis.service.d/a.conf": INSTALL}, "always"),
+        ({"redis.service": UNIT, "sentinel.service": WANTS + SENTINEL_UNIT + INSTALL}, "always"),
+        ({"redis.service": UNIT, "sentinel.service": WANTS + SENTINEL_UNIT}, "never"),
+        ({"redis.service": UNIT, "shop.target": WANTS}, "always"),
+        ({f"*{ETC}/multi-user.target.wants/redis.service": UNIT}, "always"),
+        ({"redis.service.d/a.conf": UNIT}, "always"),
+        ({"excerpt.txt": UNIT}, "always"),
+    ],
+)
+def test_a_unit_starts_at_boot_if_something_wants_it(units, policy, tmp_path: Path) -> None:
+    """If this fails, a server that stays down after a reboot is simulated as returning."""
+    assert design_of(cache(tmp_path, units)).redis["kv"].start_at_boot == policy
+
+
+def service(name: str = "redis-server", **arguments: object) -> dict[str, object]:
+    return {"ansible.builtin.systemd": {"name": name, "state": "started", **arguments}}
+
+
+OWN_UNIT = {f"{ETC}/redis_6379.service": UNIT + INSTALL}
+
+
+@pytest.mark.parametrize(
+    ("tasks", "units", "policy"),
+    [
+        ([service(enabled=False)], {}, "never"),
+        ([{"service": "name=redis state=started enabled=no"}], {}, "never"),
+        ([{"command": "systemctl disable redis-server.service"}], {}, "never"),
+        ([service("redis_6379", enabled=False)], OWN_UNIT, "never"),
+        ([service(enabled=True)], {}, "always"),
+        ([service(enabled=False), service(enabled=True)], {}, "always"),
+        ([service(enabled=False) | {"when": "result.changed"}], {}, "always"),
+        ([service(enabled=False, state="stopped")], {}, "always"),
+        ([service(enabled=False), service("redis_6379", enabled=True)], OWN_UNIT, "always"),
+    ],
+)
+def test_ansible_disables_a_unit(tasks, units, policy, tmp_path: Path) -> None:
+    """If this fails, `enabled: false` is ignored, or a package's idle unit counts as the server."""
+    design = design_of(playbook(tmp_path, *tasks, units=units))
+    assert design.redis["kv"].start_at_boot == policy
+    assert design.sentinel["kv"].start_at_boot == "always"
+
+
+def test_a_unit_that_one_host_disables_is_a_difference(tmp_path: Path) -> None:
+    """If this fails, one host's disabled unit stands for all hosts without a word."""
+    task = service(enabled=False) | {"when": "inventory_hostname == 'r3'"}
+    assert "servers-differ" in rules(playbook(tmp_path, task))
+
+
+@pytest.mark.parametrize(("policy", "delay_s"), [({}, None), ({"restart_policy": "always"}, 0.1)])
+@pytest.mark.parametrize("module", ["docker_container", "containers.podman.podman_container"])
+def test_ansible_starts_a_container(module, policy, delay_s, tmp_path: Path) -> None:
+    """If this fails, a container without a policy is assumed to restart."""
+    container = {
+        "name": "redis",
+        "image": "redis:7.4",
+        "command": "redis-server /etc/redis/redis.conf",
+        "volume" if "podman" in module else "volumes": ["/etc/redis:/etc/redis"],
+    }
+    folder = playbook(tmp_path, {module: container | policy})
+
+    assert read_delay_s(folder) == delay_s
+    assert "podman" not in list_uncertain(folder)
 
 
 def test_a_drop_in_replaces_the_command(tmp_path: Path) -> None:
