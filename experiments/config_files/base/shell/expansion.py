@@ -4,6 +4,7 @@ Source: the Bash Reference Manual, "Shell Expansions".
 """
 
 import ast
+import glob
 import operator
 import re
 import warnings
@@ -314,7 +315,9 @@ class Expander:
             length = self.evaluate_arithmetic(bounds[1]) if len(bounds) > 1 else len(value)
             return value[start:][:length]
 
-        pattern = self.expand_word(operand)
+        pattern = self.expand_pattern(operand, glob.escape).replace("[^", "[!")
+        if "[:" in pattern:
+            self.gap = unevaluated_gap("a character class", self.mark, SCRIPT_REMEDY)
         return _trim(value, action, pattern) if action.startswith(("#", "%")) else value
 
     def evaluate_arithmetic(self, source: str) -> int | None:
