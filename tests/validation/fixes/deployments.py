@@ -24,7 +24,8 @@ class Files(NamedTuple):
 
 
 def _unit(command: str) -> str:
-    return f"[Service]\nExecStart=/usr/bin/{command}\nRestart=no\n"
+    install = "[Install]\nWantedBy=multi-user.target\n"
+    return f"{install}[Service]\nExecStart=/usr/bin/{command}\nRestart=no\n"
 
 
 def mysql_pair(more: str = "") -> dict[str, str]:
