@@ -13,6 +13,7 @@ from sengu.experiments.advice.search.dropping import find_shortfall_s
 from sengu.experiments.advice.search.fault_sample import draw_sample
 from sengu.experiments.advice.search.final_check import check_final_design
 from sengu.experiments.advice.search.forward_pass import StepSearch
+from sengu.experiments.advice.search.required_steps import is_needed
 from sengu.experiments.advice.steps.final_table import name_fatal_harms, screen_faults
 from sengu.experiments.advice.steps.omission import omit_step, reapply_steps, remove_step
 from sengu.experiments.advice.steps.ordering import sort_steps
@@ -83,6 +84,8 @@ def _drop_harmful_steps(
             continue
 
         settings = get_settings(steps)
+        if is_needed(search.evaluator, settings, without=remainder.settings):
+            continue
         if find_shortfall_s(search, settings, without=remainder.settings, purchases=0) is not None:
             fewer_steps = remove_step(search.evaluator, steps, index, remainder)
             return _drop_harmful_steps(search, fewer_steps, independent)

@@ -26,6 +26,7 @@ class PlanStep(NamedTuple):
         fixed_rules: for a step against errors of `sengu check`, the names of their rules.
         shortens_failover: it is a step against a slow failover.
         cures_losses: it is a step against the last fatal losses of hosts or sites.
+        survives_restart: it is a step against a restart that disarms a failover manager.
         is_safeguard: it is a step against a weakness that another step adds.
         has_final_costs: its costs are only those that the design with all steps has.
         joint_fix: for a fix that pays only with companions, and for each of these, its overrides.
@@ -39,6 +40,7 @@ class PlanStep(NamedTuple):
     fixed_rules: tuple[str, ...] = ()
     shortens_failover: bool = False
     cures_losses: bool = False
+    survives_restart: bool = False
     is_safeguard: bool = False
     reduced_harm: str = ""
     has_final_costs: bool = False
@@ -47,7 +49,13 @@ class PlanStep(NamedTuple):
     @property
     def is_required(self) -> bool:
         """Whether it needs no annual gain; see ``required_steps.py`` and ``final_check.py``."""
-        aims = self.fixed_rules, self.shortens_failover, self.cures_losses, self.is_safeguard
+        aims = (
+            self.fixed_rules,
+            self.shortens_failover,
+            self.cures_losses,
+            self.survives_restart,
+            self.is_safeguard,
+        )
         return any(aims)
 
     @property
@@ -124,6 +132,7 @@ def restate_step(evaluator: ChangedEvaluator, step: PlanStep, change: ProposedCh
         fixed_rules=step.fixed_rules,
         shortens_failover=step.shortens_failover,
         cures_losses=step.cures_losses,
+        survives_restart=step.survives_restart,
         is_safeguard=step.is_safeguard,
         reduced_harm=step.reduced_harm,
         joint_fix=step.joint_fix,

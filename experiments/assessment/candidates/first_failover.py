@@ -42,7 +42,7 @@ def list_fatal_deaths(evaluator: FixEvaluator, settings: Settings = ()) -> list[
     deaths = filter(None, (faults.get(lose_host(host)) for host in masters))
 
     outcomes = evaluator.trials.replay(scenario, deaths, evaluator.seeds[:1])
-    return [mode for mode, outcome in outcomes.items() if _stays_down(outcome)]
+    return [mode for mode, outcome in outcomes.items() if stays_down(outcome)]
 
 
 def list_likely_fatal_losses(evaluator: FixEvaluator) -> list[FailureMode]:
@@ -56,7 +56,7 @@ def list_likely_fatal_losses(evaluator: FixEvaluator) -> list[FailureMode]:
     ]
 
     outcomes = evaluator.trials.replay(BASELINE, losses, evaluator.seeds[:1])
-    fatal = [mode for mode, outcome in outcomes.items() if _stays_down(outcome)]
+    fatal = [mode for mode, outcome in outcomes.items() if stays_down(outcome)]
     return sorted(fatal, key=lambda mode: -rates.per_year(mode.fault))[:MAX_LOSSES]
 
 
@@ -71,7 +71,7 @@ def find_first_failovers(evaluator: FixEvaluator, losses: Iterable[FailureMode])
             after = evaluator.trials.replay_one(
                 Scenario(merge_changes(fewer)), loss, evaluator.seeds[:1]
             )
-            if after and not _stays_down(after):
+            if after and not stays_down(after):
                 completed = fewer
         changes = completed or changes
     return changes
@@ -81,7 +81,7 @@ def _complete(evaluator: FixEvaluator, made: Changes, death: FailureMode, depth:
     """Extend some changes by at most ``depth`` more until they end an outage; empty if none do."""
     current = ChangedEvaluator(evaluator, merge_changes(made))
     before = current.trials.replay_one(BASELINE, death, evaluator.seeds[:1])
-    if before is None or not _stays_down(before):
+    if before is None or not stays_down(before):
         return made
 
     uncovering = []
@@ -89,7 +89,7 @@ def _complete(evaluator: FixEvaluator, made: Changes, death: FailureMode, depth:
         after = current.trials.replay_one(Scenario(change.settings), death, evaluator.seeds[:1])
         if after is None:
             continue
-        if not _stays_down(after):
+        if not stays_down(after):
             return *made, change
         if after.reason_of("outage").mechanism != before.reason_of("outage").mechanism:
             uncovering.append(change)
@@ -114,5 +114,6 @@ def _list_candidates(
             yield change
 
 
-def _stays_down(outcome: FaultOutcome) -> bool:
+def stays_down(outcome: FaultOutcome) -> bool:
+    """Return whether a fault usually keeps users down until a repair or an operator."""
     return TrialSummary(outcome).is_usual(Harm.DOWN)

@@ -83,6 +83,8 @@ def give_reason(step: Proposal, plan: AdvicePlan) -> str:
         return "for a faster failover"
     if aims.cures_losses:
         return "to survive the loss of a host or site"
+    if aims.survives_restart:
+        return "to fail over after a restart"
     if step.harm:
         return _REASONS[step.harm]
 

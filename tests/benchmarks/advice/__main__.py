@@ -17,6 +17,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final, NamedTuple
 
 import sengu
+from sengu.experiments.advice.search.restarted_managers import list_disarming_chains
 from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.differences.annual_effect import weigh_year
@@ -35,6 +36,7 @@ CASES: Final = Path(__file__).with_name("cases.json")
 PREVIOUS: Final = "2fc9babfb"
 ESTIMATE_SEED: Final = 1000
 LOSS_SEEDS: Final = range(ESTIMATE_SEED, ESTIMATE_SEED + 4)
+NO_PURCHASES: Final = ("constraints.new-hosts=0", "constraints.new-sites=0")
 
 Case = dict[str, Any]
 
@@ -50,18 +52,27 @@ class Result(NamedTuple):
     fatal_losses: list[str]
 
 
+class Search(NamedTuple):
+    """The overrides of one search's steps and of its plan without purchases, and its CPU time."""
+
+    settings: list[str]
+    free: list[str]
+    cpu_s: float
+
+
 def advise(
     case: Case, source: Path, cache_directory: Path, seed: int = 0, base: Sequence[str] = ()
-) -> tuple[list[str], float]:
-    """Return ``base`` with the overrides that one version advises on top, and its CPU seconds."""
+) -> Search:
+    """Return ``base`` with the overrides that one version advises on top."""
     script = str(Path(__file__).with_name("advise.py"))
     command = [sys.executable, script, case["design"], case["profile"], str(seed), *base]
     usage = measure(command, ROOT, source, cache_directory)
     if usage.code:
         raise SystemExit(f"this command failed: {command}")
 
-    settings = merge_settings(*base, *json.loads(usage.output), identify=read_path)
-    return list(settings), usage.cpu_s
+    plans = json.loads(usage.output)
+    settings = merge_settings(*base, *plans["steps"], identify=read_path)
+    return Search(list(settings), plans.get("free", []), usage.cpu_s)
 
 
 def list_fatal_losses(design: Design) -> list[str]:
@@ -98,19 +109,35 @@ def estimate(original_path: str, profile: str, path: str, settings: tuple[str, .
     )
 
 
-def run_searches(
-    case: Case, previous_source: Path, options: Namespace
-) -> dict[str, tuple[list[str], float]]:
-    """Return the overrides and the CPU seconds of each search that the options ask for."""
+def count_purchases(path: str, settings: Sequence[str]) -> int:
+    """Count the hosts and sites that some overrides add to a design."""
+    before, after = Design.of(path).spec, Design.of(path, settings).spec
+    return len({*after.hosts, *after.sites} - {*before.hosts, *before.sites})
+
+
+def list_disarmed(path: str, settings: Sequence[str]) -> list[str]:
+    """Return the restarts of a failover manager after which the master's death is fatal."""
+    chains = list_disarming_chains(
+        FixEvaluator(Design.of(path, settings), map, seed=ESTIMATE_SEED), ()
+    )
+    return list(dict.fromkeys(chain.restart.name for chain in chains))
+
+
+def run_searches(case: Case, previous_source: Path, options: Namespace) -> dict[str, Search]:
+    """Return each search that the options ask for."""
     with TemporaryDirectory() as directory:
         caches = Path(directory)
         runs = {}
         for seed in range(options.seeds):
             runs[f"seed {seed}"] = advise(case, ROOT, caches / str(seed), seed)
 
+        first = runs["seed 0"]
         if options.again:
-            first_settings, _ = runs["seed 0"]
-            runs["second run"] = advise(case, ROOT, caches / "0", base=first_settings)
+            runs["second run"] = advise(case, ROOT, caches / "0", base=first.settings)
+        if options.free and count_purchases(case["design"], first.settings):
+            search = advise(case, ROOT, caches / "0", base=NO_PURCHASES)
+            steps = [setting for setting in search.settings if setting not in NO_PURCHASES]
+            runs["no budget"] = search._replace(settings=steps)
         if options.time_previous or "previous" not in case:
             runs["0.15.0"] = advise(case, previous_source, caches / "previous")
     return runs
@@ -120,9 +147,11 @@ def run_case(case: Case, previous_source: Path, options: Namespace) -> None:
     """Print a line for each variant of a design, and update what the case knows."""
     runs = run_searches(case, previous_source, options)
     if "0.15.0" in runs:
-        case["previous"], _ = runs["0.15.0"]
+        case["previous"] = runs["0.15.0"].settings
 
-    variants = {label: (case["design"], settings) for label, (settings, _) in runs.items()}
+    variants = {label: (case["design"], run.settings) for label, run in runs.items()}
+    if "no budget" in runs:
+        variants["free plan"] = (case["design"], runs["seed 0"].free)
     variants["0.15.0"] = (case["design"], case["previous"])
     if "reference" in case:
         variants["reference"] = (case["reference"], [])
@@ -140,9 +169,11 @@ def run_case(case: Case, previous_source: Path, options: Namespace) -> None:
         ratio = result.harm_s / best.harm_s if best.harm_s else 1.0
         harm = f"{result.harm_s:8.0f} s {ratio:6.2f} of the best"
         purchases = f"{result.added_hosts:+} hosts, {result.added_sites:+} sites"
-        cpu = f"{runs[label][1]:4.0f} CPU s" if label in runs else ""
+        cpu = f"{runs[label].cpu_s:4.0f} CPU s" if label in runs else ""
         fatal = ", ".join(result.fatal_losses) or "none"
         print(f"  {label:10} {harm}   {purchases}   {cpu:10}   fatal: {fatal}", flush=True)
+        if label in runs and (disarmed := list_disarmed(result.design, result.settings)):
+            print(f"{'':15}no failover after: {', '.join(disarmed)}", flush=True)
         if options.settings:
             print("".join(f"{'':15}{setting}\n" for setting in result.settings), end="")
 
@@ -153,6 +184,7 @@ def main() -> None:
     parser.add_argument("names", nargs="*")
     parser.add_argument("--seeds", type=int, default=1, help="the number of seeds to search with")
     parser.add_argument("--again", action="store_true", help="search again on the advised design")
+    parser.add_argument("--free", action="store_true", help="also search with nothing to buy")
     parser.add_argument("--time-previous", action="store_true", help="also time 0.15.0")
     parser.add_argument("--settings", action="store_true", help="print each variant's overrides")
     parser.add_argument("--record", action="store_true", help="update cases.json")

@@ -161,6 +161,7 @@ def test_constraints_on_the_command_line_are_obeyed_and_saved(tmp_path):
     assert after.redis["shop"].appendonly == before.redis["shop"].appendonly
 
 
+@pytest.mark.filterwarnings("ignore:Patroni requires")  # Some designs have arbitrary options.
 @pytest.mark.parametrize("seed", seeds_by_tier(range(1, 25), merge=2, nightly=6))
 def test_no_plan_breaks_a_constraint(seed):
     """A source of candidates would bypass the constraints."""
