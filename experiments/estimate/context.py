@@ -17,7 +17,6 @@ from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.estimate.fault_trials import (
     ComparedFault,
-    FaultResult,
     FaultTrials,
     LossVerdicts,
 )
@@ -40,7 +39,9 @@ class StudyContext:
         current: for a sweep, each parameter's unchanged value, if that is among the swept values.
         metrics: for a sweep, the requested metrics, as ``--metric`` names them.
         needs_outages: whether the single faults are still to be tried.
-        outages, losses, incidents: for a sweep or a comparison, the `FaultTrials`.
+        outages, losses, compared, fatal: for a sweep or a comparison, the `FaultTrials`.
+        fatal_today: for a sweep that omits the unchanged design, the hosts whose death is fatal
+            in that.
         needs_loads: whether ``loads`` are still to be measured.
         loads: for a sweep of the annual model, the load on the instances at each point.
         titles: for several designs, the title of each one that has its own.
@@ -55,7 +56,9 @@ class StudyContext:
     needs_outages: bool = False
     outages: FailoverOutages | None = None
     losses: Mapping[str, LossVerdicts] = field(default_factory=dict)
-    incidents: Sequence[ComparedFault] = ()
+    compared: Sequence[ComparedFault] = ()
+    fatal: Sequence[ComparedFault] = ()
+    fatal_today: Sequence[str] | None = None
     needs_loads: bool = False
     loads: tuple[Balance, ...] = ()
     titles: Mapping[str, str] = field(default_factory=dict)
@@ -85,10 +88,12 @@ def save_context(
         if context == StudyContext():
             (directory / CONTEXT).unlink(missing_ok=True)
             return
-        values = asdict(context)
+        values = asdict(replace(context, compared=(), fatal=()))
+        values["compared"] = [row.to_json() for row in context.compared]
+        values["fatal"] = [row.to_json() for row in context.fatal]
         if context.outages is not None:
             values["outages"] = _write_outages(context.outages)
-        for key in ("losses", "incidents", "titles"):
+        for key in ("losses", "compared", "fatal", "titles"):
             if not values[key]:
                 del values[key]
         document = document or read_json_object(directory / SPEC)
@@ -111,7 +116,7 @@ def read_context(directory: Path) -> StudyContext:
         warn_once(f"{error}; ignoring it. To restore it, repeat the command that ran the study")
         return StudyContext()
 
-    values = migrate_context(values)
+    values = migrate_context(values, read_json_object(directory / SPEC))
     return StudyContext(
         long_split_brain_s=values["long_split_brain_s"],
         current=values["current"],
@@ -119,7 +124,9 @@ def read_context(directory: Path) -> StudyContext:
         needs_outages=values["needs_outages"],
         outages=_read_outages(values["outages"]),
         losses={name: LossVerdicts(*lists) for name, lists in values.get("losses", {}).items()},
-        incidents=tuple(_read_incident_row(*row) for row in values.get("incidents", ())),
+        compared=tuple(map(ComparedFault.from_json, values["compared"])),
+        fatal=tuple(map(ComparedFault.from_json, values.get("fatal", ()))),
+        fatal_today=values.get("fatal_today"),
         needs_loads=values["needs_loads"],
         loads=tuple(map(_read_balance, values["loads"])),
         titles=values.get("titles", {}),
@@ -150,13 +157,6 @@ def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
         store=stored["store"],
         write_seconds=read_trials("write_seconds"),
     )
-
-
-def _read_incident_row(
-    label: str, fault: str, placement: str, incidents: Mapping[str, list[Any]], is_failover: bool
-) -> ComparedFault:
-    by_design = {name: FaultResult(*values) for name, values in incidents.items()}
-    return ComparedFault(label, fault, placement, by_design, is_failover)
 
 
 def _read_balance(stored: Mapping[str, Any]) -> Balance:

@@ -1,15 +1,19 @@
-"""The results of the single faults of a comparison or a sweep, as plain values that a study saves.
+"""The results of the single faults of a comparison or a sweep, as the records that a study saves.
 
-``experiments/scorecard`` runs the trials. The decision and the tables read only these records.
+``assessment/table`` runs the trials. The decision and the scorecard read only these records.
 """
 
 from collections.abc import Mapping, Sequence
-from typing import Literal, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from sengu.experiments.estimate.failover_outages import FailoverOutages
+from sengu.experiments.outcomes.comparison import HARMS, Mark, ResultDifference, compare_results
+from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.fault_result import FaultResult, Harm
+from sengu.experiments.outcomes.placements import INITIAL, Placement
 
-Mark = Literal["better", "worse", ""]
-"""A clear difference from the reference, if there is one."""
+MAX_FATAL: Final = 2
+"""Heuristic: the lasting harms that a scorecard names beyond its rows."""
 
 
 class LossVerdicts(NamedTuple):
@@ -19,43 +23,101 @@ class LossVerdicts(NamedTuple):
     survived: Sequence[str]
 
 
-class FaultResult(NamedTuple):
-    """The outcome of one fault in one design.
-
-    Attributes:
-        wait_s: the median outage of the usual trials; None if those have a lasting harm instead.
-        harm: that harm, such as ``two masters``; empty if there is a wait.
-        remarks: when that harm ends or what follows the wait, and then the rarer outcomes.
-        trials: the number of trials, whose seeds begin with that of the study.
-    """
-
-    wait_s: float | None
-    harm: str
-    remarks: Sequence[str]
-    trials: int
-    mark: Mark = ""
-
-
 class ComparedFault(NamedTuple):
-    """A row of the table of single faults.
+    """One fault in each design of a study.
 
     Attributes:
-        label: the fault in words, with the role of its target.
-        fault, placement: its names in the rows of `sengu.faults`.
-        incidents: by design, except those that lack the target.
-        is_failover: whether the reference replaces a master.
+        fault: its name in the first design that has it.
+        results: by design, except those that lack the target.
+        renamed: its name in each design in which that is another.
+        shown_for: the designs whose choice it explains; empty if it is shown whichever is chosen.
+        clause: the duration and the options that the user gave, in the syntax of ``inject``.
+        marks: those that a study recorded in place of its trials, if it did.
     """
 
-    label: str
-    fault: str
-    placement: str
-    incidents: Mapping[str, FaultResult]
-    is_failover: bool = False
+    fault: Fault
+    results: Mapping[str, FaultResult]
+    placement: Placement = INITIAL
+    renamed: Mapping[str, Fault] = frozendict()
+    shown_for: Sequence[str] = ()
+    clause: str = ""
+    marks: Mapping[str, Mark] | None = None
+
+    def name_in(self, design: str) -> Fault:
+        """Return the fault as a design names it."""
+        return self.renamed.get(design, self.fault)
+
+    def is_shown_for(self, design: str) -> bool:
+        """Return whether a scorecard that chooses this design has its row."""
+        return not self.shown_for or design in self.shown_for
+
+    def compare(self, reference: str, design: str) -> ResultDifference:
+        """Return how a design differs. Against one that lacks the fault, only a harm counts."""
+        if design not in self.results or self.marks is not None:
+            return ResultDifference()
+
+        difference = compare_results(
+            self.results.get(reference, FaultResult()), self.results[design]
+        )
+        is_comparable = reference in self.results or difference.deciding in HARMS
+        return difference if is_comparable else ResultDifference()
+
+    def mark(self, reference: str, design: str) -> Mark:
+        """Return the mark of a design's cell. Recorded marks count only from an unmarked design."""
+        if self.marks is None:
+            return self.compare(reference, design).mark
+        return "" if self.marks.get(reference) else self.marks.get(design, "")
+
+    def to_json(self) -> dict[str, Any]:
+        """Convert to JSON data."""
+        results = {design: _write_result(result) for design, result in self.results.items()}
+        return self._asdict() | {"results": results, "renamed": dict(self.renamed)}
+
+    @classmethod
+    def from_json(cls, stored: Mapping[str, Any]) -> ComparedFault:
+        """Read what `to_json` wrote."""
+        store, host, others, is_temporary = stored["placement"]
+        return cls(
+            fault=_read_fault(*stored["fault"]),
+            results={design: _read_result(each) for design, each in stored["results"].items()},
+            placement=Placement(store, host, tuple(map(tuple, others)), is_temporary),
+            renamed={design: _read_fault(*each) for design, each in stored["renamed"].items()},
+            shown_for=tuple(stored["shown_for"]),
+            clause=stored["clause"],
+            marks=stored["marks"],
+        )
 
 
 class FaultTrials(NamedTuple):
-    """The outage per failover, the losses that each design survives, and the rows worth showing."""
+    """What the single faults of a study have shown.
+
+    Attributes:
+        outages: the outage per failover.
+        losses: the losses that each design survives.
+        compared: the faults that a scorecard may show.
+        fatal: the likeliest other lasting harms; each has the result of one design.
+    """
 
     outages: FailoverOutages | None = None
     losses: Mapping[str, LossVerdicts] = frozendict()
-    incidents: Sequence[ComparedFault] = ()
+    compared: Sequence[ComparedFault] = ()
+    fatal: Sequence[ComparedFault] = ()
+
+
+def _write_result(result: FaultResult) -> dict[str, Any]:
+    values = {name: value for name, value in vars(result).items() if name != "worst"}
+    values["shares"] = {harm.name: share for harm, share in result.shares.items()}
+    values["ended_by_operator"] = [harm.name for harm in result.ended_by_operator]
+    return values
+
+
+def _read_result(stored: Mapping[str, Any]) -> FaultResult:
+    values = dict(stored)
+    values["shares"] = frozendict({Harm[name]: share for name, share in stored["shares"].items()})
+    values["ended_by_operator"] = tuple(Harm[name] for name in stored["ended_by_operator"])
+    values["waits_s"] = tuple(stored["waits_s"])
+    return FaultResult(**values)
+
+
+def _read_fault(kind: str, sort: Any, names: Sequence[str]) -> Fault:
+    return Fault(kind, sort, tuple(names))

@@ -5,7 +5,6 @@ from dataclasses import replace
 from functools import cached_property
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.figures.nines import MAX_PANELS
@@ -13,6 +12,7 @@ from sengu.experiments.figures.point_names import NamedPoint, name_designs, name
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.results.metrics import DOWNTIME, Metric
 from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.scorecard.annual_rows import list_main_metrics
 from sengu.experiments.scorecard.building import ScorecardBuilder
 
 
@@ -24,11 +24,11 @@ def select_points(study: StoredStudy, summaries: Sequence[DesignSummary]) -> Swe
 
 
 def choose_default_panels(builder: ScorecardBuilder) -> list[Metric]:
-    """Return the annual rows of a scorecard that are not empty, and an outage that differs."""
+    """Return the main metrics and a scorecard's others, unless empty, and an unequal outage."""
     summaries = builder.points.summaries
     metrics = [
         metric
-        for metric in builder.metrics
+        for metric in dict.fromkeys((*list_main_metrics(builder.points), *builder.metrics))
         if any(float(summary.estimate(metric) or 0.0) for summary in summaries)
     ]
 
@@ -44,7 +44,6 @@ class Alternatives:
     Attributes:
         builder: that of their scorecard.
         conclusion: the decision between them.
-        record: the marks of a sweep; None for designs.
         words: the name of each swept parameter.
     """
 
@@ -54,7 +53,6 @@ class Alternatives:
         self.points = points
         self.builder = ScorecardBuilder.of(study.result, points, asked)
         self.conclusion = self.builder.conclusion
-        self.record = judge_sweep(points, asked) if points.names else None
         self.words = self.builder.names.words
 
     @cached_property
@@ -65,8 +63,8 @@ class Alternatives:
     @property
     def named(self) -> list[NamedPoint]:
         """The points with their labels."""
-        if self.record:
-            return name_sweep_points(self.points, self.record, self.words)
+        if self.points.names:
+            return name_sweep_points(self.points, self.words)
 
         designs = list(dict.fromkeys(summary.design for summary in self.points.summaries))
         return [

@@ -5,9 +5,9 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results import wording
-from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
+from sengu.experiments.scorecard.fault_names import name_target
+from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.provenance import find_provenance
-from sengu.experiments.text.estimates.assumed_rates import TARGET_LABELS
 lazy from sengu.experiments.estimate.analysis.fault_costs import FaultCost
 
 _EVENTS: Final = {
@@ -36,10 +36,6 @@ _EVENTS: Final = {
 }
 """The words before the target, for each kind of fault of a profile."""
 
-_TARGETS: Final = {"site-paths": "a link between sites", "stores": "a data server"}
-
-_MAX_NAMED_TARGETS: Final = 2
-
 
 class CauseName(NamedTuple):
     """A cause in words, its key in the profile, and whether its rate is only a guess."""
@@ -58,7 +54,7 @@ def name_causes(profiles: Sequence[ProfileSpec]) -> dict[str, CauseName]:
     variants: dict[str, list[CauseName]] = {}
     for profile in profiles:
         for cause, fault in profile.faults.items():
-            words = f"{_EVENTS[fault.fault]} {_name_target(fault)}"
+            words = f"{_EVENTS[fault.fault]} {name_target(fault)}"
             name = CauseName(words, key=cause, is_guess=find_provenance(cause, fault).is_guess)
             variants.setdefault(cause, []).append(name)
 
@@ -83,22 +79,6 @@ def name_faults(
             words = f"{_EVENTS[fault.fault]} {cost.target}"
             names[cost.name] = causes[cost.cause]._replace(words=words)
     return names
-
-
-def _name_target(fault: FaultSpec) -> str:
-    """Name what one occurrence of a fault affects: ``a host``, ``part of a site``, ``a or b``."""
-    if isinstance(fault.on, str):
-        each = TARGET_LABELS[fault.on]
-        noun = each.removeprefix("each ")
-        article = "an" if noun.lower().startswith(("a", "e", "haproxy")) else "a"
-        target = f"every {noun}" if fault.together else _TARGETS.get(fault.on, f"{article} {noun}")
-    elif len(fault.on) <= _MAX_NAMED_TARGETS:
-        target = join_words(fault.on, "and" if fault.together else "or")
-    else:
-        target = f"{len(fault.on)} targets" if fault.together else f"one of {len(fault.on)} targets"
-
-    is_partial = fault.share is not None and fault.share < 1
-    return f"part of {target}" if is_partial else target
 
 
 def _name_briefly(key: str) -> str:

@@ -25,6 +25,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.plotted_sweep import PlottedPoint, PlottedSweep
 from sengu.experiments.figures.point_labels import LabelPlacer, PointLabel
 from sengu.experiments.figures.point_names import NamedPoint, mark_value
 from sengu.experiments.figures.size import em
@@ -36,12 +37,10 @@ from sengu.experiments.results.estimate_text import is_unseen
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.interval import NONE_SEEN, Interval
 from sengu.experiments.text.parameter_names import describe_value
-lazy from sengu.experiments.estimate.analysis.sweep.record import SweepLine, SweepRecord
 
 if TYPE_CHECKING:
     from matplotlib.lines import Line2D
 
-    from sengu.experiments.estimate.analysis.sweep.record import SweepPoint
 
 MARKERS: Final = "osD^vPX*"
 """The marker of each line. More lines than this would be indistinguishable."""
@@ -82,20 +81,23 @@ class CurveText(NamedTuple):
     zero: str = NONE_SEEN
 
 
+type _Line = Sequence[PlottedPoint]
+
+
 class _Curve(NamedTuple):
     """One drawn line: its points from left to right, and its artist."""
 
-    points: Sequence[SweepPoint]
+    points: Sequence[PlottedPoint]
     artist: Line2D
 
 
 def plot_curve(
-    record: SweepRecord, ax: Axes, metrics: Sequence[Metric], x_parameter: str, text: CurveText
+    sweep: PlottedSweep, ax: Axes, metrics: Sequence[Metric], x_parameter: str, text: CurveText
 ) -> Axes:
     """Draw metrics against a parameter, with one line for each value of the other parameters.
 
     Args:
-        record: the sweep.
+        sweep: the sweep.
         ax: the axes to draw on, which are also returned.
         metrics: one for each panel.
         x_parameter: the parameter on the x-axis.
@@ -105,11 +107,11 @@ def plot_curve(
         NotDrawable: if no point has a value for a metric, or there are too many lines.
         NoRoom: if a value or its name would have to be omitted; see `name_as_rows`.
     """
-    lines = _sort_lines(record, x_parameter)
-    _require_drawable(record, lines, metrics)
+    lines = sweep.list_lines(x_parameter)
+    _require_drawable(sweep, lines, metrics)
 
-    line_labels = _label_lines(record, lines, text)
-    ticks = _list_ticks(record, x_parameter, text.x_ticks)
+    line_labels = _label_lines(sweep, lines, x_parameter, text)
+    ticks = _list_ticks(sweep, x_parameter, text.x_ticks)
     has_few_lines = len(lines) <= _MAX_LABELLED_LINES
     may_label_directly = text.legend is None and has_few_lines and len(metrics) == 1
     headroom = 1.4 if may_label_directly and line_labels else 1.2
@@ -124,21 +126,26 @@ def plot_curve(
         for panel, metric in zip(panels, metrics, strict=True):
             set_x_axis(panel, axis)
             panel.set_xlabel(text.names[x_parameter])
-            _set_y_axis(panel, record, metric, headroom)
-            if x_parameter in record.current:
-                x = axis.positions.get(record.current[x_parameter])
+            _set_y_axis(panel, sweep, metric, headroom)
+            if x_parameter in sweep.current:
+                x = axis.positions.get(sweep.current[x_parameter])
                 _mark_current(panel, x, label="" if text.x_ticks else "current")
 
-            colours = _choose_colours(record, lines, metric, is_only_panel=len(metrics) == 1)
-            curves = _draw_lines(panel, lines, colours, metric, axis.positions, is_joined)
+            colours = _choose_colours(sweep, lines, metric, is_only_panel=len(metrics) == 1)
+            xs = {
+                point.summary.design: axis.positions[point.values[x_parameter]]
+                for line in lines
+                for point in line
+            }
+            curves = _draw_lines(panel, lines, colours, metric, xs, is_joined)
             curves_by_panel.append(curves)
-            _mark_endless(panel, record, metric, x_parameter, axis.positions)
+            _mark_endless(panel, sweep, metric, x_parameter, axis.positions)
 
         artists = [curve.artist for curve in curves_by_panel[0]]
         for artist, label in zip(artists, line_labels, strict=False):
             artist.set_label(label)
         set_heading(ax, text.title)
-        notes = [text.signs, *_list_notes(record, panels, metrics), *text.definitions]
+        notes = [text.signs, *_list_notes(sweep, panels, metrics), *text.definitions]
         set_footnote(ax, *notes, source=text.source)
 
         placers = [LabelPlacer(panel) for panel in panels]
@@ -150,33 +157,33 @@ def plot_curve(
             set_footnote(ax, *notes, source=text.source)
             placers = [LabelPlacer(panel) for panel in panels]  # The layout has changed.
 
-        if len(record.points) > MAX_LABELLED_POINTS:
+        if len(sweep.points) > MAX_LABELLED_POINTS:
             return ax
         for placer, metric, curves in zip(placers, metrics, curves_by_panel, strict=True):
-            labels = _list_values(record, curves, record.format_of(metric), text)
+            labels = _list_values(sweep, curves, sweep.format_of(metric), text)
             if not placer.label_points(list(labels)):
                 raise NoRoom("the values do not fit beside their points")
     return ax
 
 
 def name_as_rows(
-    record: SweepRecord, points: Sequence[NamedPoint], x_parameter: str, text: CurveText
+    sweep: PlottedSweep, points: Sequence[NamedPoint], x_parameter: str, text: CurveText
 ) -> list[NamedPoint]:
     """Name the points of a curve as the rows of bars, in a group for each line."""
-    lines = _sort_lines(record, x_parameter)
-    groups = _label_lines(record, lines, text) or [""] * len(lines)
-    ticks = dict(_list_ticks(record, x_parameter, text.x_ticks))
+    lines = sweep.list_lines(x_parameter)
+    groups = _label_lines(sweep, lines, x_parameter, text) or [""] * len(lines)
+    ticks = dict(_list_ticks(sweep, x_parameter, text.x_ticks))
     by_name = {point.summary.design: point for point in points}
 
     rows = []
     for line, group in zip(lines, groups, strict=True):
-        for swept in line.points:
-            value = line.value_of(swept)
+        for swept in line:
+            value = swept.values[x_parameter]
             name = ticks[value] if text.x_ticks else value
             if group:
                 name = describe_value(text.names[x_parameter], name)
 
-            point = by_name[swept.name]
+            point = by_name[swept.summary.design]
             row = point._replace(
                 short_name=name,
                 group=group or text.names[x_parameter],
@@ -186,13 +193,8 @@ def name_as_rows(
     return rows
 
 
-def _sort_lines(record: SweepRecord, parameter: str) -> list[SweepLine]:
-    """Return the lines of a parameter in the order of the sweep."""
-    return sorted(record.lines[parameter], key=lambda line: record.points.index(line.points[0]))
-
-
 def _require_drawable(
-    record: SweepRecord, lines: Sequence[SweepLine], metrics: Sequence[Metric]
+    sweep: PlottedSweep, lines: Sequence[_Line], metrics: Sequence[Metric]
 ) -> None:
     if len(lines) > len(MARKERS):
         raise NotDrawable(
@@ -200,33 +202,34 @@ def _require_drawable(
             f"{len(MARKERS)}. Select points with --design, or another axis with --by"
         )
     for metric in metrics:
-        if not record.is_measured(metric):
+        is_endless = any(sweep.outlasts_trials(point, metric) for point in sweep.points)
+        if not (is_endless or sweep.list_estimates(metric)):
             raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
 
 
 # Axes ---------------------------------------------------------------------------------------------
 
 
-def _list_ticks(record: SweepRecord, parameter: str, custom_labels: Sequence[str]) -> list[Tick]:
+def _list_ticks(sweep: PlottedSweep, parameter: str, custom_labels: Sequence[str]) -> list[Tick]:
     """Return a tick for each value. It has a sign if that is hypothetical or fatal."""
-    values = list(dict.fromkeys(point.values[parameter] for point in record.points))
+    values = list(dict.fromkeys(point.values[parameter] for point in sweep.points))
     if custom_labels:
         labels = _require_one_each(custom_labels, values, "tick")
         return [Tick(value, label) for value, label in zip(values, labels, strict=True)]
 
     ticks = []
     for value in values:
-        is_hypothetical = (parameter, value) in record.hypothetical
-        stays_down = _is_fatal(record, parameter, value)
+        is_hypothetical = (parameter, value) in sweep.hypothetical
+        stays_down = _is_fatal(sweep, parameter, value)
         label = mark_value(value, is_hypothetical=is_hypothetical, stays_down=stays_down)
         ticks.append(Tick(value, label))
     return ticks
 
 
-def _is_fatal(record: SweepRecord, parameter: str, value: str) -> bool:
+def _is_fatal(sweep: PlottedSweep, parameter: str, value: str) -> bool:
     """Return whether every point with this value leaves users down."""
-    points = (point for point in record.points if point.values[parameter] == value)
-    return all(map(record.leaves_users_down, points))
+    points = (point for point in sweep.points if point.values[parameter] == value)
+    return all(point.leaves_users_down for point in points)
 
 
 def _mark_current(ax: Axes, x: float | None, label: str) -> None:
@@ -241,9 +244,9 @@ def _mark_current(ax: Axes, x: float | None, label: str) -> None:
     )
 
 
-def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) -> None:
+def _set_y_axis(ax: Axes, sweep: PlottedSweep, metric: Metric, headroom: float) -> None:
     """Set the ticks and the heading in the unit of the labels. The data keep the metric's unit."""
-    values = [point.estimates[metric] for point in record.points if metric in point.estimates]
+    values = sweep.list_estimates(metric)
     if not values:  # Every outage outlasts its trials.
         ax.set_yticks([])
         ax.set_ylabel(capitalise_first(name_briefly(metric)))
@@ -255,11 +258,11 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
     if largest_mean:
         highest_shown = min(highest_shown, _MAX_HEADROOM * largest_mean)
 
-    if any(record.outlasts_trials(point, metric) for point in record.points):
+    if any(sweep.outlasts_trials(point, metric) for point in sweep.points):
         headroom = _ENDLESS_HEADROOM
 
     # Round ticks are chosen in the unit of the labels, and then converted to that of the data.
-    amounts = record.format_of(metric)
+    amounts = sweep.format_of(metric)
     top = (amounts.factor * headroom * highest_shown) or 1.0
     ticks = [float(tick) for tick in MaxNLocator(5, steps=[1, 2, 5, 10]).tick_values(0, top)]
     if amounts.unit == "%":
@@ -280,21 +283,24 @@ def _set_y_axis(ax: Axes, record: SweepRecord, metric: Metric, headroom: float) 
 
 def _draw_lines(
     ax: Axes,
-    lines: Sequence[SweepLine],
+    lines: Sequence[_Line],
     colours: Sequence[str],
     metric: Metric,
     positions: Mapping[str, float],
     is_joined: bool,
 ) -> list[_Curve]:
+    """Draw some lines; ``positions`` has the x of each point, by its name."""
     figure = ax.get_figure(root=True)
     middle = (len(lines) - 1) / 2
 
     curves = []
     for number, line in enumerate(lines):
-        points = [point for point in line.points if metric in point.estimates]
-        points.sort(key=lambda point: positions[line.value_of(point)])
-        xs = [positions[line.value_of(point)] for point in points]
-        values = [to_display(point.estimates[metric], metric) for point in points]
+        points = [point for point in line if point.estimate(metric)]
+        points.sort(key=lambda point: positions[point.summary.design])
+        xs = [positions[point.summary.design] for point in points]
+        values = [
+            to_display(value, metric) for point in points if (value := point.estimate(metric))
+        ]
 
         shift = (number - middle) * _SHIFT_EMS * em(ax)
         style: dict[str, Any] = {
@@ -322,12 +328,12 @@ def _draw_lines(
 
 
 def _mark_endless(
-    ax: Axes, record: SweepRecord, metric: Metric, parameter: str, positions: Mapping[str, float]
+    ax: Axes, sweep: PlottedSweep, metric: Metric, parameter: str, positions: Mapping[str, float]
 ) -> None:
     """Write the limit of the trials at the top, above each value whose outage outlasts them."""
     for value, x in positions.items():
-        points = [point for point in record.points if point.values[parameter] == value]
-        if all(record.outlasts_trials(point, metric) for point in points):
+        points = [point for point in sweep.points if point.values[parameter] == value]
+        if all(sweep.outlasts_trials(point, metric) for point in points):
             place = ax.get_xaxis_transform()
             text = f"> {FAILOVER_LIMIT}"
             style: dict[str, Any] = {"transform": place, "color": harm_colour(metric.number)}
@@ -353,7 +359,7 @@ def _draw_interval(ax: Axes, x: float, value: Interval, style: Mapping[str, Any]
 
 
 def _choose_colours(
-    record: SweepRecord, lines: Sequence[SweepLine], metric: Metric, *, is_only_panel: bool
+    sweep: PlottedSweep, lines: Sequence[_Line], metric: Metric, *, is_only_panel: bool
 ) -> list[str]:
     """Return the colour of each line.
 
@@ -370,7 +376,7 @@ def _choose_colours(
 
     colours = []
     for line in lines:
-        if record.reference in line.points:
+        if any(point.summary is sweep.reference.summary for point in line):
             colours.append(main)
         else:
             colours.append(neutral.pop(0))
@@ -385,17 +391,20 @@ def _is_rough(value: Interval) -> bool:
 # Labels -------------------------------------------------------------------------------------------
 
 
-def _label_lines(record: SweepRecord, lines: Sequence[SweepLine], text: CurveText) -> Sequence[str]:
+def _label_lines(
+    sweep: PlottedSweep, lines: Sequence[_Line], x_parameter: str, text: CurveText
+) -> Sequence[str]:
     """Return the label of each line; none if the figure needs none."""
     generated = []
     for line in lines:
         parts = []
-        for name, value in line.conditions.items():
-            is_hypothetical = (name, value) in record.hypothetical
-            stays_down = _is_fatal(record, name, value)
+        conditions = {name: value for name, value in line[0].values.items() if name != x_parameter}
+        for name, value in conditions.items():
+            is_hypothetical = (name, value) in sweep.hypothetical
+            stays_down = _is_fatal(sweep, name, value)
             label = describe_value(text.names[name], value)
             label = mark_value(label, is_hypothetical=is_hypothetical, stays_down=stays_down)
-            remark = " (current)" if record.current.get(name) == value else ""
+            remark = " (current)" if sweep.current.get(name) == value else ""
             parts.append(label + remark)
         generated.append(", ".join(parts))
 
@@ -421,30 +430,31 @@ def _remove_footnote(ax: Axes) -> None:
 
 
 def _list_values(
-    record: SweepRecord, curves: Sequence[_Curve], amounts: AmountFormat, text: CurveText
+    sweep: PlottedSweep, curves: Sequence[_Curve], amounts: AmountFormat, text: CurveText
 ) -> Iterator[PointLabel]:
     """Yield the label of each point. It has a sign if neither its tick nor its line has that."""
     for curve in curves:
         for index, point in enumerate(curve.points):
-            value = point.estimates[amounts.metric]
+            value = point.estimate(amounts.metric)
+            assert value is not None
             amount = Amount(text.zero) if is_unseen(value) else amounts.estimate(value)
             number = amount.number if amount.unit == amounts.unit else str(amount)
             if is_unseen(value):
                 number = "0"  # Its marker is hollow.
 
-            is_signed = any(_is_fatal(record, *item) for item in point.values.items())
-            stays_down = record.leaves_users_down(point) and not (is_signed or text.x_ticks)
+            is_signed = any(_is_fatal(sweep, *item) for item in point.values.items())
+            stays_down = point.leaves_users_down and not (is_signed or text.x_ticks)
             sign = mark_value("", is_hypothetical=False, stays_down=stays_down)
             yield PointLabel(curve.artist, index, text=f"{amount}{sign}", number=number + sign)
 
 
 def _list_notes(
-    record: SweepRecord, panels: Sequence[Axes], metrics: Sequence[Metric]
+    sweep: PlottedSweep, panels: Sequence[Axes], metrics: Sequence[Metric]
 ) -> Iterator[str]:
     yield "Pale bars: 95 % CI."
     if any(line.get_gid() == "clipped" for panel in panels for line in panel.lines):
         yield "Arrow: it extends further."
 
-    values = (point.estimates.get(metric) for point in record.points for metric in metrics)
-    if any(value and _is_rough(value) for value in values):
+    values = (*sweep.list_estimates(metric) for metric in metrics)
+    if any(map(_is_rough, values)):
         yield "Hollow: from few or no events."

@@ -12,6 +12,7 @@ from sengu.experiments.figures.labels import apply_layout, set_footnote, set_hea
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.figures.picture import NotDrawable
+from sengu.experiments.figures.plotted_sweep import PlottedPoint, PlottedSweep
 from sengu.experiments.figures.point_names import mark_value
 from sengu.experiments.figures.size import SMALL, em
 from sengu.experiments.figures.style import figure_style, harm_colour
@@ -19,7 +20,6 @@ from sengu.experiments.figures.text_size import space_px, text_width_px, wrap_na
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.interval import Interval
-lazy from sengu.experiments.estimate.analysis.sweep.record import SweepPoint, SweepRecord
 
 _MAX_WITH_BOUNDS: Final = 6
 """The maximum number of rows or columns at which a cell has room for its interval."""
@@ -31,7 +31,7 @@ _Cell = tuple[int, int]
 
 
 def plot_heat(
-    record: SweepRecord,
+    sweep: PlottedSweep,
     ax: Axes,
     metric: Metric,
     *,
@@ -47,7 +47,7 @@ def plot_heat(
     The colour scale is logarithmic if the estimates span more than a decade.
 
     Args:
-        record: the sweep.
+        sweep: the sweep.
         ax: the axes to draw on, which are also returned.
         metric: the metric to draw.
         title: the result.
@@ -58,24 +58,24 @@ def plot_heat(
     Raises:
         NotDrawable: if a point lacks the metric.
     """
-    x, y = record.parameters
+    x, y = sweep.parameters
     names = names or {x: x, y: y}
-    for point in record.points:
-        if metric not in point.estimates:
-            raise NotDrawable(f"{point.name} has no value for {metric.word}")
+    for point in sweep.points:
+        if point.estimate(metric) is None:
+            raise NotDrawable(f"{point.summary.design} has no value for {metric.word}")
 
-    columns = list(dict.fromkeys(point.values[x] for point in record.points))
-    rows = list(dict.fromkeys(point.values[y] for point in record.points))
+    columns = list(dict.fromkeys(point.values[x] for point in sweep.points))
+    rows = list(dict.fromkeys(point.values[y] for point in sweep.points))
     cells = {
         (rows.index(point.values[y]), columns.index(point.values[x])): point
-        for point in record.points
+        for point in sweep.points
     }
-    amounts = record.format_of(metric)
+    amounts = sweep.format_of(metric)
 
     with figure_style(em(ax)):
         fills = _shade_cells(ax, cells, metric, shape=(len(rows), len(columns)))
-        name_rows(ax, _mark_values(record, y, rows))
-        _name_columns(ax, _mark_values(record, x, columns))
+        name_rows(ax, _mark_values(sweep, y, rows))
+        _name_columns(ax, _mark_values(sweep, x, columns))
         ax.set_xlabel(names[x])
         ax.set_ylabel(f"{PanelUnit(amounts).heading}. Rows: {names[y]}")
         ax.spines[:].set_visible(False)
@@ -89,7 +89,7 @@ def plot_heat(
         apply_layout(ax)
 
         for cell, point in cells.items():
-            stays_down = record.leaves_users_down(point)
+            stays_down = point.leaves_users_down
             colour = text_colour(fills[cell])
             _label_cell(
                 ax, cell, point, amounts, colour, has_bounds=has_bounds, stays_down=stays_down
@@ -97,12 +97,12 @@ def plot_heat(
     return ax
 
 
-def _mark_values(record: SweepRecord, parameter: str, values: Sequence[str]) -> list[str]:
+def _mark_values(sweep: PlottedSweep, parameter: str, values: Sequence[str]) -> list[str]:
     labels = []
     for value in values:
-        is_hypothetical = (parameter, value) in record.hypothetical
+        is_hypothetical = (parameter, value) in sweep.hypothetical
         label = mark_value(value, is_hypothetical=is_hypothetical, stays_down=False)
-        labels.append(f"{label}\n(current)" if value == record.current.get(parameter) else label)
+        labels.append(f"{label}\n(current)" if value == sweep.current.get(parameter) else label)
     return labels
 
 
@@ -120,13 +120,13 @@ def _name_columns(ax: Axes, names: Sequence[str]) -> None:
 
 
 def _shade_cells(
-    ax: Axes, cells: Mapping[_Cell, SweepPoint], metric: Metric, shape: tuple[int, int]
+    ax: Axes, cells: Mapping[_Cell, PlottedPoint], metric: Metric, shape: tuple[int, int]
 ) -> dict[_Cell, str]:
     """Draw the grid, and return the colour of each cell."""
     estimates = np.zeros(shape)
     for cell, point in cells.items():
-        value = point.estimates[metric]
-        if not value.needed:  # Without a valid estimate, a colour would only show noise.
+        value = point.estimate(metric)
+        if value and not value.needed:  # Without a valid estimate, a colour would only show noise.
             estimates[cell] = value.estimate_or_bound
 
     positive = estimates[estimates > 0]
@@ -154,7 +154,7 @@ def _shade_cells(
 def _label_cell(
     ax: Axes,
     cell: _Cell,
-    point: SweepPoint,
+    point: PlottedPoint,
     amounts: AmountFormat,
     colour: str,
     *,
@@ -163,7 +163,8 @@ def _label_cell(
 ) -> None:
     """Write a cell's estimate: large and above its interval if ``has_bounds``, otherwise small."""
     row, column = cell
-    value = point.estimates[amounts.metric]
+    value = point.estimate(amounts.metric)
+    assert value is not None
     estimate = str(amounts.estimate(value)) if has_bounds else _write_briefly(value, amounts)
     estimate = mark_value(estimate, is_hypothetical=False, stays_down=stays_down)
     style: dict[str, Any] = {"ha": "center", "color": colour, "in_layout": False}

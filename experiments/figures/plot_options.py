@@ -1,11 +1,22 @@
 """The selection and the labels of a study's plot."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.analysis.promise import Promise
+
+
+class ScorecardEdits(NamedTuple):
+    """The user's rows and labels of a scorecard, and whether it draws the intervals."""
+
+    rows: tuple[str, ...] = ()
+    labels: Mapping[str, str] = frozendict()
+    intervals: bool = False
+
+
+UNEDITED: Final = ScorecardEdits()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -37,6 +48,7 @@ class PlotOptions:
     legend: tuple[str, ...] | None = None
     x_ticks: tuple[str, ...] = ()
     slo: Sequence[Promise] = ()
+    edits: ScorecardEdits = UNEDITED
 
     def list_given(self) -> dict[str, object]:
         """Return the options that not every kind takes, by their names in `Results.figure`."""
@@ -45,7 +57,9 @@ class PlotOptions:
             "by": self.by,
             "metric": self.metric,
             "incident": self.incident,
-            "rows": self.rows,
+            "rows": self.rows or self.edits.rows or None,
+            "labels": self.edits.labels or None,
+            "intervals": self.edits.intervals or None,
             "xlabel": self.x_label or None,
             "ylabel": self.y_labels or None,
             "note": self.note or None,

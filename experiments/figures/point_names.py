@@ -6,10 +6,10 @@ from typing import Final, NamedTuple
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.figures.labels import summary_names
+from sengu.experiments.figures.plotted_sweep import PlottedSweep
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.text.parameter_names import name_failure_pattern, name_value
 lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-lazy from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 
 _HYPOTHETICAL_SIGN: Final = "*"
 _DOWN_SIGN: Final = "\N{DAGGER}"
@@ -69,9 +69,7 @@ def name_designs(summaries: Sequence[DesignSummary]) -> list[NamedPoint]:
     return points
 
 
-def name_sweep_points(
-    sweep: SweptPoints, record: SweepRecord, words: Mapping[str, str]
-) -> list[NamedPoint]:
+def name_sweep_points(sweep: SweptPoints, words: Mapping[str, str]) -> list[NamedPoint]:
     """Label rows by their values, and mark the current point and any that leaves users down.
 
     ``words`` names each parameter. The rows are grouped by their rates. A single parameter is named
@@ -81,34 +79,36 @@ def name_sweep_points(
     def name_values(values: Mapping[str, str]) -> str:
         return ", ".join(name_value(words[key], value) for key, value in values.items())
 
+    plotted = PlottedSweep(sweep)
     points = []
-    for summary, swept in zip(sweep.summaries, record.points, strict=True):
-        settings = record.read_settings(swept)
+    for swept in plotted.points:
+        summary = swept.summary
         rates = sweep.read_rates(summary)
-        has_other_rates = not rates.items() <= record.current.items()
+        settings = {key: value for key, value in swept.values.items() if key not in rates}
+        has_other_rates = not rates.items() <= plotted.current.items()
         group = name_values(rates)
         point = NamedPoint(
             summary=summary,
             name=name_values(swept.values),
             short_name=name_values(settings),
             group=f"{group} (current)" if rates and not has_other_rates else group,
-            is_current=settings.items() <= record.current.items(),
-            is_reference=swept not in record.marks,
+            is_current=settings.items() <= plotted.current.items(),
+            is_reference=sweep.references[summary.design] is summary,
             has_other_rates=has_other_rates,
-            is_hypothetical=not record.hypothetical.isdisjoint(swept.values.items()),
-            stays_down=record.leaves_users_down(swept),
+            is_hypothetical=not plotted.hypothetical.isdisjoint(swept.values.items()),
+            stays_down=swept.leaves_users_down,
         )
         if len(swept.values) == 1:
             ((key, value),) = swept.values.items()
-            name = _name_alone(key, value, record) or point.name
+            name = _name_alone(key, value, plotted) or point.name
             point = point._replace(name=name, short_name=value, group=words[key])
         points.append(point)
     return points
 
 
-def _name_alone(key: str, value: str, record: SweepRecord) -> str:
+def _name_alone(key: str, value: str, plotted: PlottedSweep) -> str:
     """Return words for a value that are clear without its parameter; a number may have none."""
-    values = [point.values[key] for point in record.points]
+    values = [point.values[key] for point in plotted.points]
     if not parse_numeric_values(values):
         return value
     patterns = {each: name_failure_pattern(key, each) for each in values}

@@ -8,7 +8,7 @@ design.py        the designs in it, and design files
 stopping.py      the stopping rule in ``spec.json`` and ``complete.json``
 tables.py        the tables of whole years, in Parquet files and in chunks
 annual_tables.py the files in ``annual/``
-context.py       ``study-context.json``
+context.py       ``study-context.json``; incident_cells.py: the incidents of its scorecard
 effects.py       ``sensitivity.csv``
 known_errors.py  warnings about wrong or missing figures, which no conversion can repair
 """

@@ -120,7 +120,7 @@ def build_label(fault: Fault, design: DesignSpec) -> FaultClause:
 def build_clause(fault: Fault, design: DesignSpec, *, is_short: bool = False) -> FaultClause:
     """Describe a single fault, such as ``kill redis@a``; with ``is_short``, for a table."""
     kind, sort, names = fault
-    template = _template_of(kind)
+    template = template_of(kind)
     if is_short:
         template = _SHORT_CLAUSES.get(kind, template)
     article = "" if is_short else "the "
@@ -155,7 +155,8 @@ def build_clause(fault: Fault, design: DesignSpec, *, is_short: bool = False) ->
     return FaultClause(template, fault.target)
 
 
-def _template_of(kind: str) -> str:
+def template_of(kind: str) -> str:
+    """Return the clause of a kind of fault, with a placeholder for its target."""
     return _CLAUSES.get(kind, kind + " affects {}")
 
 
@@ -177,7 +178,7 @@ def describe_any(faults: Sequence[Fault], *, is_partial: bool = False) -> str:
         names = compress_names([fault.target for fault in faults])
     targets = join_words(names, "or") if len(names) <= _MAX_NAMES else join_first(names)
 
-    template = _template_of(kind)
+    template = template_of(kind)
     if kind in ("cut", "flap", *POD_KINDS):  # Their clauses have a noun.
         return template.format(targets)
 

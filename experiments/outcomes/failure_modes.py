@@ -263,6 +263,33 @@ def build_failure_mode(
     return _combine([group], parts)
 
 
+def parse_failure_mode(design: DesignSpec, text: str) -> FailureMode:
+    """Read a fault of ``sengu inject``, whose times may be omitted; raises ValueError.
+
+    Without a duration, it lasts as long as in the table of single faults.
+    """
+    kind, _, rest = " ".join(text.split()).partition(" ")
+    target, _, clause = rest.partition(" ")
+    table = {mode.name: mode for mode in possible_faults(design, REPAIRED_NS)}
+    if known := table.get(f"{kind} {rest}"):
+        return known
+
+    start = "" if "at" in clause.split() else f"at {format_duration(BEGINS_NS)}"
+    is_lasting = kind in FAULT_KINDS and FAULT_KINDS[kind].duration in ("needed", "open")
+    if is_lasting and {"for", "after"}.isdisjoint(clause.split()):
+        clause += f" {'after' if kind == 'restart' else 'for'} {format_duration(REPAIRED_NS)}"
+
+    order = " ".join(f"{kind} {target} {start} {clause}".split())
+    names = list_targets(design)
+    command = parse_fault(order, names)
+    return FailureMode(
+        faults=(Fault.resolve(command.kind, command.target, names),),
+        orders=(order,),
+        script=(command,),
+        passes=(command.lasts_ns or 0) < REPAIRED_NS,
+    )
+
+
 def build_boot_failure(
     design: DesignSpec, fault: Fault, lasts_ns: int | None, spec: FaultSpec
 ) -> FailureMode:

@@ -170,12 +170,12 @@ class FaultRow(NamedTuple):
         return f" ({', '.join(self.two_masters_of)})" if self.two_masters_of else ""
 
 
-_NO_DURATION: Final = OutageDuration(NO_TIME, 0.0)
+NO_DURATION: Final = OutageDuration(NO_TIME, 0.0)
 
 NO_HARM: Final = FaultRow(
-    down=_NO_DURATION,
-    worst=_NO_DURATION,
-    two_masters=_NO_DURATION,
+    down=NO_DURATION,
+    worst=NO_DURATION,
+    two_masters=NO_DURATION,
     writes_lost=0,
     returns="never gone",
     unprotected=False,

@@ -1,241 +1,121 @@
-"""The trials of one fault, summarised by a few fixed harms: their usual outcome, and worse ones."""
+"""Summarise the trials of one fault as a `FaultResult`."""
 
-from collections import defaultdict
-from collections.abc import Iterable
-from dataclasses import dataclass
-from enum import Enum
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import fields
 from statistics import median, median_low
 from typing import Final
 
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S, Consequences
+from sengu.experiments.outcomes.fault_result import NEW_SHARE, FaultResult, Harm, WorstTrials
+from sengu.experiments.outcomes.fault_row import fault_row, recovery_rank
 from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.results.margins import (
-    LARGE_S,
-    LARGE_WRITES,
-    NOTABLE_S,
-    NOTEWORTHY,
-    SERIOUS_WRITES,
-    Margin,
-    judge_trials,
-)
-from sengu.experiments.results.metrics import WRITES_LOST
-from sengu.experiments.results.statistics.rates import proportion
+from sengu.experiments.results.margins import Margin
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import ALL_USERS
-
-NEW_SHARE: Final = 0.05
-"""Heuristic: a harm that was never seen before is new if this share of the trials has it."""
-
-_NEARLY_ALL: Final = 0.9
-"""Heuristic: from this share of the trials on, a harm is named without its share."""
-
 
 _GAP_S: Final = Margin(share=2 / 3, amount=20.0)
 """Heuristic: a gap this wide between the sorted outages of a fault separates two outcomes."""
 
 
-class Harm(Enum):
-    """The ways in which a trial is not survived, the most severe first."""
+class TrialSummary(FaultResult):
+    """A `FaultResult` that still has its trials, for their causes and their data stores."""
 
-    DATA_LOST = "all data lost"
-    DOWN = "down"
-    TWO_MASTERS = "two masters"
-    SLOW = "slow"
+    def __init__(self, outcome: FaultOutcome) -> None:
+        self.outcome = outcome
+        trials = outcome.trials
+        waits_s = tuple(self._measure_wait_s(trial) for trial in trials)
 
+        self._trials_by_harm: dict[Harm, list[Consequences]] = {}
+        for trial, wait_s in zip(trials, waits_s, strict=True):
+            for harm in _list_harms(trial, wait_s):
+                self._trials_by_harm.setdefault(harm, []).append(trial)
 
-FATAL: Final = (Harm.DATA_LOST, Harm.DOWN, Harm.TWO_MASTERS)
-"""The harms that do not end by themselves."""
+        usual_s, *others_s = split_at_gaps([each for each in waits_s if each is not None] or [0.0])
+        other_s = max((s for s in others_s if len(s) >= NEW_SHARE * len(trials)), default=[])
+        is_long = median(usual_s) >= LONG_S
+        long = [t for t, s in zip(trials, waits_s, strict=True) if is_long and (s or 0) >= LONG_S]
 
-
-@dataclass(eq=False)
-class TrialSummary:
-    """The trials of one fault in one placement of the masters, by their harms.
-
-    Attributes:
-        waits_s: the outages of the trials that recover, in groups that a wide gap separates; the
-            largest group comes first.
-        wait_s: the median of that group; 0 if no trial recovers. That of all could lie in a gap.
-        longest_wait_s: the longest of all those outages.
-    """
-
-    outcome: FaultOutcome
-
-    def __post_init__(self) -> None:
-        outcome = self.outcome
-        self._is_loss = outcome.mode.is_loss
-
-        self._trials_by_harm = defaultdict[Harm, list["Consequences"]](list)
-        for trial in outcome.trials:
-            for harm in self._list_harms(trial):
-                self._trials_by_harm[harm].append(trial)
-
-        recovering = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
-        waits_s = [self.measure_wait_s(trial) for trial in recovering] or [0.0]
-        self.waits_s = split_at_gaps(waits_s)
-        self.wait_s = median(self.waits_s[0])
-        self.longest_wait_s = max(waits_s)
-
-    def measure_wait_s(self, trial: Consequences) -> float:
-        """Return the outage of a trial, without a brief second one when a lost host returns."""
-        is_failover = self._is_loss and trial.late_outage_s <= SLOW_S
-        return trial.before_repair_s if is_failover else trial.total_downtime_s
-
-    def _list_harms(self, trial: Consequences) -> list[Harm]:
-        harms = []
-        if trial.erased:
-            harms.append(Harm.DATA_LOST)
-        if trial.one_master in LASTING_RETURNS:
-            harms.append(Harm.TWO_MASTERS)
-        if trial.serving in LASTING_RETURNS:
-            harms.append(Harm.DOWN)
-        elif self.measure_wait_s(trial) > SLOW_S:
-            harms.append(Harm.SLOW)
-        return harms
-
-    @property
-    def harms(self) -> list[Harm]:
-        """The harms of any trial, the most severe first. None means that the fault is survived."""
-        return [harm for harm in Harm if harm in self._trials_by_harm]
+        shares = {harm: len(each) / len(trials) for harm, each in self._trials_by_harm.items()}
+        super().__init__(
+            trials=len(trials),
+            shares=frozendict(shares),
+            waits_s=waits_s,
+            wait_s=median(usual_s),
+            other_wait_s=median(other_s or [0.0]),
+            other_wait_share=len(other_s) / len(trials),
+            down_share=_find_usual_share(self.select(Harm.DOWN)),
+            waiting_share=_find_usual_share(long),
+            split_brain_s=median(trial.split_brain_s for trial in trials),
+            writes_lost=median(trial.writes_lost for trial in trials),
+            ended_by_operator=tuple(self._list_ended_by_operator()),
+            is_loss=outcome.mode.is_loss,
+            promotes_replica=any(trial.failover_s is not None for trial in trials),
+            is_down_after_repair=self._is_down_after_repair(),
+            worst=_find_worst(outcome),
+        )
 
     def select(self, harm: Harm) -> list[Consequences]:
         """Return the trials that have a harm."""
         return self._trials_by_harm.get(harm, [])
 
-    def share_of(self, harm: Harm) -> float:
-        """Return the share of the trials that have a harm."""
-        return len(self.select(harm)) / len(self.outcome.trials)
+    def detach(self) -> FaultResult:
+        """Return the record that a study stores."""
+        stored = [field.name for field in fields(FaultResult) if field.name != "worst"]
+        return FaultResult(**{name: getattr(self, name) for name in stored})
 
-    def is_usual(self, harm: Harm) -> bool:
-        """Return whether at least half of the trials have a harm."""
-        return self.share_of(harm) >= 0.5
+    def _measure_wait_s(self, trial: Consequences) -> float | None:
+        """Return the outage of a trial, without a brief second one when a lost host returns."""
+        if trial.serving in LASTING_RETURNS:
+            return None
+        is_failover = self.outcome.mode.is_loss and trial.late_outage_s <= SLOW_S
+        return trial.before_repair_s if is_failover else trial.total_downtime_s
 
-    def is_nearly_certain(self, harm: Harm) -> bool:
-        """Return whether so many trials have a harm that their share need not be stated."""
-        return self.share_of(harm) >= _NEARLY_ALL
+    def _list_ended_by_operator(self) -> Iterator[Harm]:
+        endings = {
+            Harm.DOWN: [trial.serving for trial in self.select(Harm.DOWN)],
+            Harm.TWO_MASTERS: [trial.one_master for trial in self.select(Harm.TWO_MASTERS)],
+        }
+        return (harm for harm, ends in endings.items() if 2 * ends.count("by a person") > len(ends))
 
-    def is_notable(self, harm: Harm) -> bool:
-        """Return whether at least `NEW_SHARE` of the trials have a harm."""
-        return self.share_of(harm) >= NEW_SHARE
-
-    @property
-    def is_fatal(self) -> bool:
-        """Whether any trial has a harm that does not end by itself."""
-        return any(harm in FATAL for harm in self.harms)
-
-    @property
-    def is_usually_fatal(self) -> bool:
-        """Whether at least half of the trials have the same such harm."""
-        return any(map(self.is_usual, FATAL))
-
-    @property
-    def varies(self) -> bool:
-        """Whether a harm occurs in only some trials, so that few trials say little."""
-        return any(self.share_of(harm) < 1 for harm in self.harms)
-
-    @property
-    def promotes_replica(self) -> bool:
-        """Whether a master is replaced in any trial; otherwise users wait for something else."""
-        return any(trial.failover_s is not None for trial in self.outcome.trials)
-
-    @property
-    def writes_lost(self) -> float:
-        """The median number of lost writes."""
-        return median(trial.writes_lost for trial in self.outcome.trials)
-
-    @property
-    def loses_writes(self) -> bool:
-        """Whether that number is worth a mention."""
-        return self.writes_lost >= NOTEWORTHY[WRITES_LOST]
-
-    @property
-    def split_brain_s(self) -> float:
-        """The median duration of a split brain."""
-        return median(trial.split_brain_s for trial in self.outcome.trials)
-
-    @property
-    def severity(self) -> tuple[float, ...]:
-        """A sort key that is greater for worse trials."""
-        return *map(self.share_of, Harm), self.loses_writes, self.wait_s
-
-    def list_grown_harms(self, other: TrialSummary) -> list[Harm]:
-        """Return the harms that are clearly more frequent than in other trials, or have spread."""
-        grown = []
-        for harm in self.harms:
-            # A slow recovery in place of a lasting outage is a gain.
-            counted = (Harm.SLOW, Harm.DOWN) if harm is Harm.SLOW else (harm,)
-            has_spread = harm is Harm.DOWN and self.stops_all_users and not other.affects_all_users
-            if has_spread or self._is_more_frequent(counted, other):
-                grown.append(harm)
-        return grown
-
-    def has_more_harm(self, other: TrialSummary) -> bool:
-        """Return whether any harm has grown, compared with other trials."""
-        return bool(self.list_grown_harms(other))
-
-    def is_worse(self, other: TrialSummary) -> bool:
-        """Return whether it `has_more_harm`, or else a much longer wait or a much larger loss."""
-        if self.has_more_harm(other):
-            return True
-        if other.is_usually_fatal:
-            return False
-
-        wait = judge_trials(other.wait_s, self.wait_s, LARGE_S)
-        loss = judge_trials(other.writes_lost, self.writes_lost, SERIOUS_WRITES)
-
-        # A brief wait in place of many lost writes is what a safeguard is for.
-        is_traded = loss == "better" and self.wait_s < LONG_S
-        return loss == "worse" or (wait == "worse" and not is_traded)
-
-    def is_like(self, other: TrialSummary) -> bool:
-        """Return whether other trials differ from these by no more than chance."""
-        if self.has_more_harm(other) or other.has_more_harm(self):
-            return False
-
-        wait = judge_trials(other.wait_s, self.wait_s, NOTABLE_S)
-        loss = judge_trials(other.writes_lost, self.writes_lost, LARGE_WRITES)
-        return wait == loss == "small"
-
-    @property
-    def affects_all_users(self) -> bool:
-        """Whether most of its lasting outages stop all users."""
-        shares = [trial.unserved.share for trial in self.select(Harm.DOWN)]
-        return bool(shares) and median(shares) >= ALL_USERS
-
-    @property
-    def down_share(self) -> float:
-        """The usual share of the users in a lasting outage; 1 if there is no such outage."""
-        shares = [trial.unserved.share for trial in self.select(Harm.DOWN)]
-        return 1.0 if self.affects_all_users or not shares else median_low(shares)
-
-    @property
-    def waiting_share(self) -> float:
-        """The usual share of the users in a long outage that ends by itself; otherwise 1."""
-        recovering = [each for each in self.outcome.trials if each.serving not in LASTING_RETURNS]
-        long = [each for each in recovering if self.measure_wait_s(each) >= LONG_S]
-        return median_low(each.unserved.share for each in long) if self.wait_s >= LONG_S else 1.0
-
-    @property
-    def stops_all_users(self) -> bool:
-        """Whether all users are usually down."""
-        return self.is_usual(Harm.DOWN) and self.affects_all_users
-
-    @property
-    def is_down_after_repair(self) -> bool:
-        """Whether every lasting outage begins only when the fault is repaired."""
+    def _is_down_after_repair(self) -> bool:
         trials = self.select(Harm.DOWN)
         is_late = all(trial.first_outage_s or not trial.before_repair_s for trial in trials)
         return bool(trials) and is_late and not self.outcome.mode.passes
 
-    def _is_more_frequent(self, harms: tuple[Harm, ...], other: TrialSummary) -> bool:
-        count = sum(len(self.select(harm)) for harm in harms)
-        other_count = sum(len(other.select(harm)) for harm in harms)
-        trials = len(self.outcome.trials)
-        if not other_count:
-            return count / trials >= NEW_SHARE
 
-        lowest = proportion(count, trials).low or 0.0
-        other_highest = proportion(other_count, len(other.outcome.trials)).high or 1.0
-        return lowest > other_highest
+def summarise(outcome: FaultOutcome | None) -> FaultResult:
+    """Return the result of some trials. A fault that a design cannot have is harmless."""
+    return TrialSummary(outcome) if outcome else FaultResult()
+
+
+def _list_harms(trial: Consequences, wait_s: float | None) -> Iterator[Harm]:
+    if trial.erased:
+        yield Harm.DATA_LOST
+    if trial.one_master in LASTING_RETURNS:
+        yield Harm.TWO_MASTERS
+    if wait_s is None:
+        yield Harm.DOWN
+    elif wait_s > SLOW_S:
+        yield Harm.SLOW
+
+
+def _find_usual_share(trials: Sequence[Consequences]) -> float:
+    """Return the median share of the users whom some trials leave unserved; 1 without trials."""
+    shares = [trial.unserved.share for trial in trials]
+    return 1.0 if not shares or median(shares) >= ALL_USERS else median_low(shares)
+
+
+def _find_worst(outcome: FaultOutcome) -> WorstTrials:
+    row = fault_row(outcome)
+    return WorstTrials(
+        outage=row.worst,
+        split_brain=row.two_masters,
+        share=outcome.unserved.share,
+        writes_lost=row.writes_lost,
+        recovery=recovery_rank(row.returns),
+        requires_operator=row.requires_operator,
+        splits_s=tuple(trial.split_brain_s for trial in outcome.trials),
+    )
 
 
 def split_at_gaps(waits_s: Iterable[float]) -> list[list[float]]:

@@ -8,7 +8,6 @@ from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     BUSIEST_SHARE,
     FAILOVER_LIMIT,
-    OVERLOAD,
     TRIAL_METRICS,
     name_briefly,
 )
@@ -18,17 +17,14 @@ from sengu.experiments.estimate.conclusion.record import (
     Conclusion,
     OptionStep,
 )
-from sengu.experiments.estimate.fault_trials import Mark
+from sengu.experiments.outcomes.comparison import Mark
 from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.formatting import format_availability
 from sengu.experiments.results.metrics import (
     DOWNTIME,
-    FAILOVERS_FALSE,
-    REPORTED_COUNTERS,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
-    WORST_YEAR,
     WRITES_LOST,
     Metric,
 )
@@ -36,10 +32,8 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import cause_label, is_informative
 from sengu.experiments.scorecard.grid import GridCell, GridRow
 
-MAX_FURTHER: Final = 2
-"""Heuristic: the annual rows beyond those that every scorecard has."""
-
-_FURTHER: Final = (WORST_YEAR, FAILOVERS_FALSE, BUSIEST_SHARE, OVERLOAD, *REPORTED_COUNTERS)
+_MAX_SECONDS: Final = 300.0
+"""Heuristic: a block whose largest total is longer has minutes."""
 
 _SLO_ANSWERS: Final = {"yes": "met", "no": "missed", "not sure yet": "undecided"}
 
@@ -54,27 +48,48 @@ def list_main_metrics(points: SweptPoints) -> list[Metric]:
     return [DOWNTIME, SPLIT_BRAIN_RISK if has_risk else SPLIT_BRAIN, WRITES_LOST]
 
 
-def list_further_metrics(points: SweptPoints, conclusion: Conclusion) -> list[Metric]:
-    """Return the other metrics that differ clearly; of distributions, always the bad year."""
+def list_differing_metrics(points: SweptPoints, conclusion: Conclusion) -> list[Metric]:
+    """Return the main metrics that differ clearly, and the busiest instance's share if that does.
+
+    The risk of a swept store counts if the other stores hide its difference.
+    """
     steps = [*choice.steps.values() for choice in conclusion.choices]
-    differing = {change.metric for step in steps for change in step.changes if not change.is_echo}
+    differing = {change.metric for step in steps for change in step.changes}
 
-    metrics = [metric for metric in (*points.store_risks, *_FURTHER) if metric in differing]
-    if points.varies_distribution:
-        metrics = list(dict.fromkeys((WORST_YEAR, *metrics)))
-    return metrics
+    store_risks = [] if SPLIT_BRAIN_RISK in differing else points.store_risks
+    candidates = (*list_main_metrics(points), *store_risks, BUSIEST_SHARE)
+    return [metric for metric in candidates if metric in differing]
 
 
-def fit_format(conclusion: Conclusion, metric: Metric) -> AmountFormat:
+def describe_levels(conclusion: Conclusion, metric: Metric) -> str:
+    """Sum up a metric in all options: ``lost writes up to 1,200``; empty if none was seen."""
+    means = [option.summary.estimate(metric) for option in conclusion.main.options]
+    if not any(mean and mean.estimate for mean in means):
+        return ""
+
+    amounts = fit_format(conclusion.main, metric)._replace(has_one_unit=False)
+    largest = max(filter(None, means), key=lambda mean: mean.estimate_or_bound)
+    levels = {write_level(mean, amounts) for mean in means}
+    is_range = len(levels) > 1 and largest.estimate and not largest.is_undersampled
+    return f"{name_briefly(metric)} {'up to ' if is_range else ''}{write_level(largest, amounts)}"
+
+
+def fit_format(choice: Choice, metric: Metric) -> AmountFormat:
     """Return the one unit of a metric, with enough digits to show each clear difference."""
-    options = [*choice.options for choice in conclusion.choices]
-    means = [option.summary.estimate(metric) for option in options]
+    means = [option.summary.estimate(metric) for option in choice.options]
     values = [mean.estimate_or_bound if mean else 0.0 for mean in means]
 
-    steps = [*choice.steps.values() for choice in conclusion.choices]
+    steps = choice.steps.values()
     changes = [change for step in steps for change in step.changes if change.metric == metric]
     pairs = [(float(change.before or 0.0), float(change.after or 0.0)) for change in changes]
-    return AmountFormat.fit(metric, values)._replace(has_one_unit=True).distinguish(pairs)
+    return fit_unit(metric, values).distinguish(pairs)
+
+
+def fit_unit(metric: Metric, values: Sequence[float]) -> AmountFormat:
+    """Return the one unit of a block, which its largest total decides."""
+    amounts = AmountFormat.fit(metric, values)._replace(has_one_unit=True)
+    is_short = metric.unit_s is not None and metric.unit_s * max(values) <= _MAX_SECONDS
+    return amounts._replace(unit="s") if is_short else amounts
 
 
 def build_annual_row(
@@ -83,7 +98,8 @@ def build_annual_row(
     """Return a metric under one condition; ``options`` are those of the columns."""
     metric = amounts.metric
     cells = [_build_cell(choice, option, amounts) for option in options]
-    return GridRow(capitalise_first(name_briefly(metric)), cells, metric.number)
+    label = capitalise_first(name_briefly(metric))
+    return GridRow(label, cells, "total", metric.number, period="a year" * metric.is_per_year)
 
 
 def write_level(value: Interval | None, amounts: AmountFormat) -> str:
@@ -119,9 +135,12 @@ def _build_cell(choice: Choice, option: ComparedOption, amounts: AmountFormat) -
 
 def write_range(value: Interval, amounts: AmountFormat) -> str:
     """Write the range of a mean under uncertain rates: ``2.2 to 125 min``."""
-    high = amounts.round(value.high or 0.0)
+    if amounts.unit == "s":  # The range may end far beyond its block.
+        amounts = fit_unit(amounts.metric, [value.high or 0.0])
+    amounts = amounts._replace(has_one_unit=False)
+    low, high = (amounts.round(bound or 0.0) for bound in (value.low, value.high))
     if is_informative(value.low, value.high):
-        return f"{amounts.round(value.low or 0.0).number} to {high}"
+        return f"{low.number if low.unit == high.unit else low} to {high}"
     return f"up to {high}"
 
 
@@ -145,7 +164,7 @@ def build_slo_row(options: Sequence[ComparedOption], verdicts: Sequence[Promise]
             remarks = [f"{'in' if verdict.answer == 'no' else 'missed in'} {verdict.rate}"]
             if verdict.to_count:
                 remarks.append(f"depends on the rate of {cause_label(verdict.to_count)}")
-            if verdict.availability is not None:
+            if verdict.availability is not None and not option.summary.is_undersampled(DOWNTIME):
                 remarks.append(f"mean {format_availability(verdict.availability)}")
             cells.append(GridCell(option.name, _SLO_ANSWERS[verdict.answer], remarks))
         else:

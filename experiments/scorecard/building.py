@@ -1,37 +1,42 @@
 """Make the scorecard of a study from its estimates, its decision and its saved incidents."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import groupby
 from typing import Final
 
-from sengu.experiments.assessment.verdict.outcome_wording import NO_OUTAGE, NOT_APPLICABLE
 from sengu.experiments.estimate.analysis.promise import Promise
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
-from sengu.experiments.estimate.conclusion.difference_sources import (
-    DifferenceSource,
-    explain_difference,
-)
+from sengu.experiments.estimate.conclusion.difference_sources import explain_difference
+from sengu.experiments.estimate.conclusion.items import AnnualItem
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption, Conclusion
-from sengu.experiments.estimate.fault_trials import ComparedFault, FaultResult
+from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.phrases import join_words, pluralise
-from sengu.experiments.results.formatting import format_seconds, short_number
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, WORST_YEAR, Metric
+from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.scorecard import annual_rows, cautions
-from sengu.experiments.scorecard.grid import Grid, GridCell, GridColumn, GridRow, GridSection
+from sengu.experiments.scorecard.grid import MAX_COLUMNS, Grid, GridColumn, GridRow, GridSection
 from sengu.experiments.scorecard.headline import Headline, HeadlineWriter
+from sengu.experiments.scorecard.incident_cells import build_incident_row, describe_fatal
+from sengu.experiments.scorecard.item_rows import build_item_rows, choose_items
 from sengu.experiments.scorecard.names import MAX_TITLE, Names
 from sengu.experiments.scorecard.scorecard import Scorecard
-from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-from sengu.experiments.text.design_differences import list_differences
+from sengu.experiments.text.design_differences import list_settings
 from sengu.experiments.text.estimates.guessed_rates import qualify_rates
 from sengu.experiments.text.parameter_names import name_swept
 
 MAX_SETTINGS: Final = 3
-"""Heuristic: the differences that stand below the name of a design."""
+"""Heuristic: a design with more differences is only named."""
+
+MAX_ROWS: Final = 12
+"""Heuristic: a slide with more rows drops its items."""
+
+TEXT_ROWS: Final = ("needs", "slo")
+"""The names of the rows that are neither a metric nor a fault."""
 
 
 @dataclass(frozen=True)
@@ -43,6 +48,8 @@ class ScorecardBuilder:
         decided: the metric of ``--decide``.
         slo: the verdicts on an SLO, if the user named one.
         proposal: the decision for the last point, if it is made already: "Make 3 changes".
+        rows: the metrics and faults that the user chose in place of the usual rows.
+        text_rows: those of `TEXT_ROWS` that are shown if they have any content.
     """
 
     points: SweptPoints
@@ -51,6 +58,8 @@ class ScorecardBuilder:
     decided: Metric | None = None
     slo: Sequence[Promise] = ()
     proposal: str = ""
+    rows: Sequence[Metric | ComparedFault] = ()
+    text_rows: Collection[str] = TEXT_ROWS
 
     @classmethod
     def of(
@@ -69,31 +78,27 @@ class ScorecardBuilder:
     @cached_property
     def conclusion(self) -> Conclusion:
         """The decision between the points."""
-        return conclude(self.points, self.asked, self.decided)
+        chosen = [row for row in self.rows if isinstance(row, Metric)]
+        return conclude(self.points, [*self.asked, *chosen], self.decided)
 
     @cached_property
     def scorecard(self) -> Scorecard:
         """The scorecard."""
-        sections = [*self._build_incidents(), *map(self._build_year, self.conclusion.choices)]
-        if needs := annual_rows.build_needs_row(self.conclusion.main):
-            sections.append(GridSection("", [needs]))
-
         options = self.conclusion.main.options
         subject = " / ".join(self.names.words[key] for key in options[0].values)
-        warnings = self._list_cautions(self._incidents)
-        cause = cautions.describe_source(self._source) if self._source else ""
+        columns = [self._build_column(option) for option in options]
 
-        # A cell has the range under uncertain rates, so the footnote has room for another caution.
-        ranges = [each for each in self.conclusion.cautions if each.kind == "uncertain"]
-        footnotes = [*self._list_unexplained(), *warnings[: len(warnings) - len(ranges)]]
+        warnings = self._list_cautions(self._incidents)
         return Scorecard(
             headline=self._headline.text,
-            grid=Grid(subject, [self._build_column(option) for option in options], sections),
+            grid=Grid(subject, columns, list(self._build_sections())),
+            notes=list(self._list_notes()),
             legend=self._write_legend(),
-            source=" ".join([self._describe_inputs(), *footnotes[:1]]),
+            source=" ".join([self._describe_inputs(), *warnings[:1]]),
             inputs=self._describe_inputs(),
             cautions=warnings,
-            cause=cause,
+            rate_range=self._describe_range() if len(warnings) > 1 else "",
+            cause=self._describe_cause(),
         )
 
     def write_title(self, metrics: Sequence[Metric]) -> str:
@@ -108,44 +113,66 @@ class ScorecardBuilder:
 
     @cached_property
     def _usual_metrics(self) -> list[Metric]:
+        """The totals that differ clearly, and any others that the user or the study asks for."""
         main = annual_rows.list_main_metrics(self.points)
-        further = annual_rows.list_further_metrics(self.points, self.conclusion)
-        return list(dict.fromkeys((*main, *further[: annual_rows.MAX_FURTHER], *self.asked)))
+        differing = annual_rows.list_differing_metrics(self.points, self.conclusion)
+        if len(self.conclusion.main.options) == 1:
+            differing = main
+
+        # Two distributions with the same mean differ in their worst years.
+        bad_year = [WORST_YEAR] if self.points.varies_distribution else []
+        usual = [*differing, *bad_year, *filter(None, [self.decided]), *self.asked]
+        return list(dict.fromkeys(usual if set(main) & set(differing) else [DOWNTIME, *usual]))
 
     @cached_property
     def _headline(self) -> Headline:
-        shown = self._usual_metrics
-        if self.points.varies_distribution:
-            shown = [WORST_YEAR, *shown]
+        shown = sorted(self._usual_metrics, key=lambda metric: metric != WORST_YEAR)
+        if not self.points.varies_distribution:
+            shown = self._usual_metrics
+        incidents = self.points.compared
+        if self.rows:
+            shown = [row for row in self.rows if isinstance(row, Metric)]
+            incidents = [row for row in self.rows if isinstance(row, ComparedFault)]
 
-        rows = [*section.rows for section in self._build_incidents()]
         writer = HeadlineWriter(
-            self.points, self.conclusion, self.names, shown, may_add=True, incidents=rows
+            self.points, self.conclusion, self.names, shown, not self.rows, incidents
         )
         return writer.propose(self.proposal) if self.proposal else writer.write()
 
     @cached_property
     def metrics(self) -> list[Metric]:
-        """The metrics of the annual rows; those that decide displace the lesser ones."""
-        main = annual_rows.list_main_metrics(self.points)
-        reasons = [change.metric for change in self._headline.reasons]
-        required = {*reasons, *filter(None, [self.decided])} - {*main, *self.asked}
+        """The metrics of the annual totals, including any that decides."""
+        if self.rows:
+            return [row for row in self.rows if isinstance(row, Metric)]
 
-        candidates = dict.fromkeys((*self._usual_metrics, *reasons, *required))
-        further = [metric for metric in candidates if metric not in (*main, *self.asked)]
-        further.sort(key=lambda metric: metric not in required)
-        count = max(annual_rows.MAX_FURTHER, len(required))
-        return list(dict.fromkeys((*main, *further[:count], *self.asked)))
+        reasons = [change.metric for change in self._headline.reasons]
+        metrics = dict.fromkeys((*self._usual_metrics, *reasons))
+        main = annual_rows.list_main_metrics(self.points)
+        return [*(each for each in main if each in metrics), *(m for m in metrics if m not in main)]
+
+    @property
+    def _focus(self) -> ComparedOption:
+        """The chosen option, or else the reference."""
+        return self._headline.chosen or self.conclusion.main.reference
 
     @cached_property
-    def _source(self) -> DifferenceSource | None:
-        """The fault behind the first annual difference that the headline names."""
+    def _incidents(self) -> list[ComparedFault]:
+        if self.rows:
+            return [row for row in self.rows if isinstance(row, ComparedFault)]
+
+        names = {option.name for option in self.conclusion.main.options}
+        rows = [row for row in self.points.compared if not names.isdisjoint(row.results)]
+        return [row for row in rows if row.is_shown_for(self._focus.name)]
+
+    def _describe_cause(self) -> str:
+        """Name the fault behind the first annual difference of the headline."""
         _, _, step, reasons = self._headline
         if step is None or self.points.varies_only_rates:
-            return None
+            return ""
 
         clear = [change for change in (*reasons, *step.changes) if change in step.changes]
-        return explain_difference(self.points, step, clear[0]) if clear else None
+        source = explain_difference(self.points, step, clear[0]) if clear else None
+        return cautions.describe_source(source) if source else ""
 
     # Columns and rows
 
@@ -158,48 +185,75 @@ class ScorecardBuilder:
 
         inputs = self.points.inputs
         if inputs and not option.values:
-            designs = inputs[reference.name].design, inputs[option.name].design
-            differences = list_differences(*designs, brief=True)
-            notes += differences[:MAX_SETTINGS]
-            if len(differences) > MAX_SETTINGS:
-                notes.append(f"and {len(differences) - MAX_SETTINGS} more")
+            settings = list_settings(inputs[reference.name].design, inputs[option.name].design)
+            notes += settings if len(settings) <= MAX_SETTINGS else []
 
         return GridColumn(
             label=self.names.label(option),
             notes=notes,
             is_reference=option is reference and has_rivals,
             is_chosen=option is self._headline.chosen,
+            design=option.name,
         )
 
-    @cached_property
-    def _incidents(self) -> Sequence[ComparedFault]:
-        """The saved rows, unless a selection of designs lacks the reference of their marks."""
-        reference = self.conclusion.main.reference.name
-        own = [row.incidents.get(reference) for row in self.points.incidents]
-        has_other_reference = any(incident and incident.mark for incident in own)
-        return () if has_other_reference else self.points.incidents
+    def _build_sections(self) -> Iterator[GridSection]:
+        """Yield a section for each run of incidents, and of totals under each condition."""
+        main = self.conclusion.main
+        needs = annual_rows.build_needs_row(main) if "needs" in self.text_rows else None
 
-    def _build_incidents(self) -> list[GridSection]:
-        options = self.conclusion.main.options
-        rows = [_build_incident_row(row, options) for row in self._incidents]
-        return [GridSection("One incident: usual outage", rows)] if rows else []
+        has_slo = bool(self.slo) and "slo" in self.text_rows
+        totals = (len(self.metrics) + has_slo) * len(self.conclusion.choices)
+        room = MAX_ROWS - len(self._incidents) - totals - bool(needs)
+        is_narrow = len(main.options) <= MAX_COLUMNS
+        items = choose_items(self.points, main, self.metrics, room if is_narrow else 0)
 
-    def _build_year(self, choice: Choice) -> GridSection:
+        rows = self.rows or [*self._incidents, *self.metrics]
+        for is_total, run in groupby(rows, key=lambda row: isinstance(row, Metric)):
+            entries = list(run)
+            if is_total:
+                metrics = [each for each in entries if isinstance(each, Metric)]
+                for choice in self.conclusion.choices:
+                    yield self._build_year(choice, metrics, items if choice is main else {})
+            else:
+                faults = [each for each in entries if isinstance(each, ComparedFault)]
+                incidents = [build_incident_row(row, self.points, main) for row in faults]
+                yield GridSection("One incident: usual outage", incidents)
+        if needs:
+            yield GridSection("", [needs])
+
+    def _build_year(
+        self, choice: Choice, metrics: Sequence[Metric], items: dict[Metric, list[AnnualItem]]
+    ) -> GridSection:
         by_key = {option.key: option for option in choice.options}
         options = [by_key[option.key] for option in self.conclusion.main.options]
 
-        formats = [annual_rows.fit_format(self.conclusion, metric) for metric in self.metrics]
-        rows = [annual_rows.build_annual_row(choice, options, amounts) for amounts in formats]
-        if self.slo:
+        rows: list[GridRow] = []
+        for metric in metrics:
+            amounts = annual_rows.fit_format(choice, metric)
+            rows.append(annual_rows.build_annual_row(choice, options, amounts))
+            rows += build_item_rows(self.points, choice, items.get(metric, ()), amounts)
+        if self.slo and "slo" in self.text_rows and metrics[-1] == self.metrics[-1]:
             rows.append(annual_rows.build_slo_row(options, self.slo))
 
-        heading = "An average year"
+        scope = ""
         if len(self.conclusion.choices) > 1:
-            heading += f" {self.names.name_condition(choice)}"
+            scope += f" {self.names.name_condition(choice)}"
         if not self.points.estimates.totals:
             runs = max(option.summary.runs for option in options)
-            heading += f", from {pluralise(runs, choice.reference.summary.observation)}"
-        return GridSection(heading, rows)
+            scope += f", from {pluralise(runs, choice.reference.summary.observation)}"
+        return GridSection(f"An average year{scope}", rows, is_qualified=bool(scope))
+
+    def _list_notes(self) -> Iterator[str]:
+        """Yield the totals without a row that do not differ, and the harms that remain."""
+        differing = annual_rows.list_differing_metrics(self.points, self.conclusion)
+        main = annual_rows.list_main_metrics(self.points)
+        others = [metric for metric in main if metric not in (*self.metrics, *differing)]
+        levels = [annual_rows.describe_levels(self.conclusion, metric) for metric in others]
+        if any(levels) and len(self.conclusion.main.options) > 1:
+            yield f"No clear difference: {'; '.join(filter(None, levels))}"
+
+        if fatal := describe_fatal(self.points, self._focus, self._incidents):
+            yield f"Still fatal: {'; '.join(fatal)}"
 
     # The footnote
 
@@ -208,10 +262,12 @@ class ScorecardBuilder:
         parts = []
         if main.steps:
             reference = "today" if main.reference.is_current else "the shaded column"
-            parts.append(f"Blue: better than {reference}. Orange: worse.")
-        parts.append("Lines: 95 % CI.")
+            parts.append(f"Blue: better than {reference}, orange: worse (95 % confidence).")
 
-        if SPLIT_BRAIN_RISK in self.metrics:
+        has_risk = any(
+            float(each.estimate(SPLIT_BRAIN_RISK) or 0.0) for each in self.points.summaries
+        )
+        if SPLIT_BRAIN_RISK in self.metrics or (has_risk and not self.rows):
             summary = main.reference.summary
             limit = format_seconds(summary.long_split_brain_s)
             period = summary.period_length
@@ -219,6 +275,10 @@ class ScorecardBuilder:
         if WORST_YEAR in self.metrics:
             parts.append("Bad year: 1 in 20.")
         return parts
+
+    def _describe_range(self) -> str:
+        ranges = [each for each in self.conclusion.cautions if each.kind == "uncertain"]
+        return " ".join(cautions.describe_caution(each, self.conclusion) for each in ranges)
 
     def _describe_inputs(self) -> str:
         """Name the design and the profile, and say whether its rates are guesses."""
@@ -247,18 +307,8 @@ class ScorecardBuilder:
             for caution in sorted(self.conclusion.cautions, key=lambda c: c.kind == "uncertain")
             if caution.kind != "hypothetical" or not is_marked
         ]
-        return [*cautions.list_hidden_losses(self.conclusion, self.names, shown), *others]
-
-    def _list_unexplained(self) -> Iterator[str]:
-        """Name the fault behind the annual difference, unless a row shows it."""
-        step = self._headline.step
-        source = self._source
-        if (
-            step
-            and source
-            and not cautions.is_explained(source, step, self.points, self._incidents)
-        ):
-            yield cautions.describe_source(source)
+        hidden = cautions.list_hidden_losses(self.points, self.conclusion, self.names, shown)
+        return [*hidden, *others]
 
 
 def _name_design(result: StudyResult) -> str:
@@ -271,34 +321,3 @@ def _name_design(result: StudyResult) -> str:
 
     name = label_name(context.base) or "The design"
     return f"{name}, changed" if ", with " in context.caption and "=" not in name else name
-
-
-def _build_incident_row(row: ComparedFault, options: Sequence[ComparedOption]) -> GridRow:
-    """Return a row whose outages all have one unit."""
-    incidents = [row.incidents.get(option.name) for option in options]
-    waits_s = [each.wait_s for each in incidents if each and each.wait_s and round(each.wait_s)]
-    in_minutes = bool(waits_s) and min(waits_s) >= 60 and max(waits_s) > SLOW_S
-
-    def build_cell(name: str, incident: FaultResult | None) -> GridCell:
-        if incident is None:
-            return GridCell(name, NOT_APPLICABLE)
-
-        wait_s = incident.wait_s
-        if wait_s is None:
-            text = incident.harm
-        elif in_minutes and round(wait_s):
-            text = f"{short_number(wait_s / 60)} min"
-        else:
-            text = f"{wait_s:,.0f} s" if round(wait_s) else NO_OUTAGE
-        return GridCell(
-            design=name,
-            text=text,
-            remarks=incident.remarks,
-            mark=incident.mark,
-            value=wait_s,
-            is_lasting=wait_s is None,
-            trials=incident.trials,
-        )
-
-    cells = [build_cell(option.name, each) for option, each in zip(options, incidents, strict=True)]
-    return GridRow(row.label, cells, "outage_s", row.fault, row.placement, row.is_failover)

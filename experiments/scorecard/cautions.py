@@ -5,8 +5,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.estimate.conclusion.difference_sources import DifferenceSource
-from sengu.experiments.estimate.conclusion.record import Caution, Conclusion, OptionStep
+from sengu.experiments.estimate.conclusion.record import Caution, Conclusion
 from sengu.experiments.estimate.fault_trials import ComparedFault
+from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.wording import cause_label
@@ -33,7 +34,7 @@ def describe_caution(caution: Caution, conclusion: Conclusion) -> str:
             return f"The choice rests mostly on guessed rates: {join_first(caution.names, 2)}."
 
     assert caution.downtime is not None
-    amount = write_range(caution.downtime, fit_format(conclusion, DOWNTIME))
+    amount = write_range(caution.downtime, fit_format(conclusion.main, DOWNTIME))
     reference = conclusion.main.reference
     owner = "today's" if reference.is_current and conclusion.main.steps else "the"
     if conclusion.main.steps and not reference.is_current:
@@ -55,16 +56,22 @@ def describe_hypothetical(settings: Mapping[str, str]) -> str:
 
 
 def list_hidden_losses(
-    conclusion: Conclusion, names: Names, shown: Sequence[ComparedFault]
+    points: SweptPoints, conclusion: Conclusion, names: Names, shown: Sequence[ComparedFault]
 ) -> Iterator[str]:
-    """Warn of each option that alone stays down when a host dies, unless a row shows that."""
+    """Warn of each option that stays down when a host dies, unless a row shows a lasting outage.
+
+    A death that is fatal with every option, and today, is no warning.
+    """
     options = conclusion.main.options
-    always_fatal = set.intersection(*(set(option.fatal_hosts) for option in options))
+    fatal = [set(option.fatal_hosts) for each in conclusion.choices for option in each.options]
+    if points.fatal_today is not None:
+        fatal.append(set(points.fatal_today))
+    always_fatal = set.intersection(*fatal)
+
     for option in options:
-        incidents = [row.incidents.get(option.name) for row in shown]
-        is_shown = any(each and each.harm and each.mark == "worse" for each in incidents)
+        results = [row.results.get(option.name) for row in shown if row.fault.is_loss]
+        is_shown = any(each and each.is_usual(Harm.DOWN) for each in results)
         hosts = [host for host in option.fatal_hosts if host not in always_fatal]
-        hosts = [host for host in hosts if all(row.fault != f"down {host}" for row in shown)]
         if hosts and not is_shown:
             subject = names.name_fully(option)
             yield f"With {subject}, users stay down when host {join_words(hosts[:2], 'or')} dies."
@@ -75,23 +82,3 @@ def describe_source(source: DifferenceSource) -> str:
     target = f" ({source.target})" if source.target else ""
     fault = cause_label(source.cause) + target
     return f"Most of the difference in {source.metric.name} comes from {fault}."
-
-
-def is_explained(
-    source: DifferenceSource, step: OptionStep, points: SweptPoints, shown: Sequence[ComparedFault]
-) -> bool:
-    """Return whether a row shows that the two ends of a step differ in a fault of that kind."""
-    inputs = points.find_inputs(step.start.summary)
-    fault = inputs.profile.faults.get(source.cause) if inputs else None
-    if inputs is None or fault is None:
-        return False
-
-    sites = inputs.design.sites
-    for row in shown:
-        kind, _, target = row.fault.partition(" ")
-        has_like_target = not source.target or (source.target in sites) == (target in sites)
-        before, after = (row.incidents.get(option.name) for option in (step.start, step.end))
-        differs = before and after and (after.mark or after.harm != before.harm)
-        if kind == fault.fault and has_like_target and differs:
-            return True
-    return False

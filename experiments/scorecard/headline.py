@@ -4,7 +4,7 @@ It names only metrics that its figure or table may show, and quotes the numbers 
 value that the real program lacks is never chosen, and a tie never says "Change".
 """
 
-from collections.abc import Sequence, Set
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -17,13 +17,18 @@ from sengu.experiments.estimate.conclusion.record import (
     Conclusion,
     OptionStep,
 )
+from sengu.experiments.estimate.conclusion.steps import weigh_summary
+from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.outcomes.clauses import hosts_of_masters
+from sengu.experiments.outcomes.comparison import Quantity
+from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
+from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, Metric
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.scorecard.annual_rows import fit_format, write_level
-from sengu.experiments.scorecard.grid import GridCell, GridRow
+from sengu.experiments.scorecard.annual_rows import fit_format, fit_unit, write_level
 from sengu.experiments.scorecard.names import Names
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 
 
 class Headline(NamedTuple):
@@ -47,7 +52,7 @@ class HeadlineWriter:
     Attributes:
         shown: the metrics that are shown, the preferred reasons first.
         may_add: whether the metric that decides may be added to them.
-        incidents: the rows of single faults that are shown.
+        incidents: the single faults that may be shown.
     """
 
     points: SweptPoints
@@ -55,7 +60,7 @@ class HeadlineWriter:
     names: Names
     shown: Sequence[Metric]
     may_add: bool = False
-    incidents: Sequence[GridRow] = ()
+    incidents: Sequence[ComparedFault] = ()
 
     @property
     def _main(self) -> Choice:
@@ -74,15 +79,16 @@ class HeadlineWriter:
             return self._describe_effect()
         if len(real) < 2:
             return self._describe_fixed(real)
-
-        if main.leader and main.leader is not main.reference:
-            return self._describe_change(main.leader)
-        if all(option.leaves_users_down for option in real):
-            reason = "each leaves a single point of failure"
-            return Headline(f"No {self._name_subject()} helps: {reason}")
+        if self.points.all_lose_a_failover:
+            reason = "with each of these, users stay down when a host dies"
+            return Headline(f"Keep today's {self._name_subject()}: {reason}")
         if main.leader is None:
-            return self._describe_shortfall()
-        return self._describe_staying()
+            return self._describe_shared_weakness() or self._describe_shortfall()
+
+        step = main.steps.get(main.leader.name)
+        if step and (main.reference.is_current or _list_deciding(step.gains)):
+            return self._justify(self._decide(main.leader), main.leader)
+        return self._defend(main.leader)
 
     def propose(self, verdict: str) -> Headline:
         """Return the headline of a decision for the last option."""
@@ -103,8 +109,8 @@ class HeadlineWriter:
         if DOWNTIME not in self.shown or not all(map(_is_quotable, means)):
             return Headline(f"An average year of {name}")
 
-        amounts = fit_format(self.conclusion, DOWNTIME)
         least, *others = sorted(filter(None, means), key=float)
+        amounts = fit_unit(DOWNTIME, [*map(float, (least, *others))])._replace(has_one_unit=False)
         levels = dict.fromkeys(write_level(mean, amounts) for mean in (least, *others[-1:]))
         scope = ", depending on the profile" if len(levels) > 1 else ""
         subject = f"with {name}, users are" if self._main.reference.values else f"{name} is"
@@ -153,97 +159,133 @@ class HeadlineWriter:
         return Headline(f"{opening}; no other would clearly change {self._name_shown()}")
 
     def _state_potential(self, opening: str, step: OptionStep, change: Change) -> Headline:
-        name = self.names.name(step.end)
-        if not change.is_rise and (cost := self._find_cost(step)):
-            text = f"{opening}; with {name}, {_compare(change)} but {cost.text}"
-            return Headline(text, step=step, reasons=[change, *cost.reasons])
+        text = f"{opening}; {self.names.name(step.end)} would {self._predict(change)}"
+        cost = None if change.is_rise else self._find_cost(step)
+        if cost is None:
+            return Headline(text, step=step, reasons=[change])
+        return Headline(f"{text}, but {cost.text}", step=step, reasons=[change, *cost.reasons])
 
-        verb = "raise" if change.is_rise else "cut"
-        effect = f"{_name_metric(change.metric)} {self._write_levels(change)}".rstrip()
-        return Headline(f"{opening}; {name} would {verb} {effect}", step=step, reasons=[change])
-
-    def _describe_change(self, leader: ComparedOption) -> Headline:
-        step = self._main.steps[leader.name]
+    def _decide(self, leader: ComparedOption) -> str:
+        """Return the action. It names every swept setting whose chosen value is not today's."""
         if not leader.values:
-            verdict = f"Choose {self.names.name(leader)}"
-        else:
-            verb = "Change" if step.start.is_current else "Set"
-            verdict = f"{verb} {self.names.assign(leader, 'to', _list_changed(step))}"
-        return self._justify(verdict, leader)
+            return f"{'Keep' if leader.is_current else 'Choose'} {self.names.name(leader)}"
+        if leader.is_current:
+            return f"Keep {self.names.assign(leader, 'at')}"
+
+        written = leader.summary.swept_values
+        changed = [key for key in leader.values if written[key] != self.points.current.get(key)]
+        verb = "Change" if self._main.reference.is_current else "Set"
+        return f"{verb} {self.names.assign(leader, 'to', changed)}"
 
     def _justify(self, verdict: str, leader: ComparedOption) -> Headline:
-        """Add the main gain and the main cost of an option to the decision for it."""
+        """Add the main gain and the main cost of an option to the decision for it.
+
+        The gain is one that the runner-up lacks, if there is such a gain.
+        """
         step = self._main.steps[leader.name]
-        gain = self._select(_list_deciding(step.gains))
+        gains = _list_deciding(step.gains)
+        rivals = [each for each in self._main.rivals if each.start is leader]
+        runner_up = min(rivals, key=lambda each: weigh_summary(each.end.summary), default=None)
+        leads = {change.metric for change in runner_up.costs} if runner_up else set()
+
+        gain = self._select([each for each in gains if each.metric in leads]) or self._select(gains)
         cost = self._find_cost(step)
-        if gain and cost:
-            text = f"{verdict}: {_compare(gain)}{self._name_scope(step, gain)}, but {cost.text}"
-            return Headline(text, leader, step, [gain, *cost.reasons])
         if cost is None and _list_deciding(step.costs):  # The figure does not show that metric.
             return Headline(f"{verdict}, in a trade-off", leader, step)
-        if gain:
-            return Headline(f"{verdict}: {self._give_reason(step, gain)}", leader, step, [gain])
-        if cost:
-            return Headline(f"{verdict}, despite {cost.text}", leader, step, cost.reasons)
-        return Headline(verdict, leader, step)
+        if gain is None:
+            text = f"{verdict}, although {cost.text}" if cost else verdict
+            return Headline(text, leader, step, cost.reasons if cost else ())
 
-    def _describe_staying(self) -> Headline:
-        """Say why the reference leads: a trade-off, a tie, or that the others are worse."""
+        text = f"{verdict}: {self._give_reason(step, gain)}"
+        if cost:
+            text = f"{text.removesuffix(' a year')}, but {cost.text}"
+        return Headline(text, leader, step, [gain, *(cost.reasons if cost else ())])
+
+    def _defend(self, leader: ComparedOption) -> Headline:
+        """Argue for an option against its nearest rival that differs clearly, or state the tie."""
         main = self._main
-        reference = main.reference
-        step = main.step
-        assert step is not None
+        verdict = self._decide(leader)
+        for step in main.rivals:
+            if headline := self._refute(verdict, step):
+                return headline
 
-        verdict = f"Keep {self.names.assign(reference, 'at') or self.names.name(reference)}"
-        if not reference.is_current:
-            verdict = f"Set {self.names.assign(reference, 'to')}"
-        rival = f"with {self.names.name(step.end)}"
+        nearest = main.rivals[0]
+        if _list_deciding(nearest.gains):
+            return Headline(f"{verdict}, in a trade-off", leader, nearest)
 
-        gain = self._select(_list_deciding(step.gains))
-        cost = self._find_cost(step)
-        if gain and cost:
-            text = f"{verdict}: {rival}, {_compare(gain)} but {cost.text}"
-            return Headline(text, reference, step, [gain, *cost.reasons])
-        if _list_deciding(step.gains):
-            return Headline(f"{verdict}, in a trade-off", reference, step)
-        if lesser := self._describe_lesser_gain():
+        is_ahead = any(_list_deciding(each.costs) or self._list_lost(each) for each in main.rivals)
+        if not is_ahead and (weakness := self._describe_shared_weakness()):
+            return weakness
+        if not (is_ahead or leader.is_current):
+            return Headline(f"No {self._name_subject()} is clearly better{self._span_waits()}")
+
+        if lesser := self._describe_lesser_difference(verdict):
             return lesser
+        if main.outcome != "tie":
+            return Headline(verdict, leader, nearest)
+        tie = f"no {'value' if leader.values else 'design'} is clearly better"
+        return Headline(f"{verdict}: {tie}", leader, nearest)
 
-        if main.outcome == "tie":
-            tie = f"no {'value' if reference.values else 'design'} is clearly better"
-            if reference.is_current:
-                return Headline(f"{verdict}: {tie}", reference, step)
-            return Headline(f"No {self._name_subject()} is clearly better than the first")
-        if cost:
-            reason = self._give_reason(step, *cost.reasons) if cost.reasons else cost.text
-            return Headline(f"{verdict}: {rival}, {reason}", reference, step, cost.reasons)
-        return Headline(verdict, reference, step)
+    def _describe_shared_weakness(self) -> Headline | None:
+        if not all(option.leaves_users_down for option in self._main.options):
+            return None
+        return Headline(f"No {self._name_subject()} helps: each leaves a single point of failure")
 
-    def _describe_lesser_gain(self) -> Headline | None:
-        """Name the nearest option that only gains, in an incident or in a lesser metric."""
-        options = self._main.options
-        start = options.index(self._main.reference)
-        for column in sorted(range(len(options)), key=lambda column: abs(column - start)):
-            option = options[column]
-            step = self._main.steps.get(option.name)
-            tried = [row.incidents.get(option.name) for row in self.points.incidents]
-            if step is None or option.is_hypothetical or step.costs or step.fatal:
-                continue
-            if any(incident.mark == "worse" for incident in filter(None, tried)):
-                continue
+    def _refute(self, verdict: str, step: OptionStep) -> Headline | None:
+        """Say what a rival loses, if that is shown. If it wins the year, say that too."""
+        leader, rival = step.start, self.names.name(step.end)
+        gain = self._select(_list_deciding(step.gains))
+        lost = self._list_lost(step) or self._list_lost_sites(step)
 
-            subject = capitalise_first(self.names.name_fully(option, _list_changed(step)))
-            for row in self.incidents:
-                if row.cells[column].mark == "better":
-                    gain = _describe_incident(row, row.cells[start], row.cells[column])
-                    return Headline(f"{subject} {gain}; annual figures are tied", step=step)
+        if cost := self._select(_list_deciding(step.costs)):
+            text = f"{verdict}: with {rival}, {self._give_reason(step, cost)}"
+            if lost and not self.points.compared:
+                text = f"{text.removesuffix(' a year')}, and {self._state_loss(step, lost)}"
+            elif gain and not lost:
+                text = f"{text.removesuffix(' a year')}, although {_state_direction(gain)}"
+                return Headline(text, leader, step, [cost, gain])
+            return Headline(text, leader, step, [cost])
+        if not lost:
+            return None
 
-            if change := next((each for each in step.gains if each.metric in self.shown), None):
-                gain = f"{_name_metric(change.metric)} {self._write_levels(change)}".rstrip()
-                return Headline(
-                    f"{subject} cuts {gain}; annual figures are tied", None, step, [change]
-                )
+        is_failover = self._is_failover(step, lost)
+        if gain is None:
+            loss = "has no failover" if is_failover else f"does not survive the loss of {lost[0]}"
+            return Headline(f"{verdict}: {rival} {loss}", leader, step)
+
+        aim = "for automatic failover" if is_failover else f"to survive the loss of {lost[0]}"
+        text = f"{verdict} {aim}; {rival} would {self._predict(gain).removesuffix(' a year')}"
+        return Headline(text, leader, step, [gain])
+
+    def _describe_lesser_difference(self, verdict: str) -> Headline | None:
+        """Name a rival that differs only in a wait, or in a metric that decides nothing."""
+        rivals = sorted(self._main.rivals, key=lambda step: step.end.name)
+        waits = [(*each, step) for step in rivals for each in self._list_waits(step)]
+        if waits:
+            # The shortest wait is the runner-up's, unless all are longer than the leader's.
+            after_s, before_s, noun, step = min(waits, key=lambda each: each[0])
+            rival = self.names.name(step.end)
+            levels = _join_levels(_write_wait(before_s), _write_wait(after_s))
+            verb = "only shortens" if after_s < before_s else "lengthens"
+            return Headline(f"{verdict}: {rival} {verb} {noun} {levels}", step.start, step)
+
+        for step in rivals:
+            change = next((each for each in step.gains if each.metric in self.shown), None)
+            if change and not step.costs and not step.fatal:
+                text = f"{verdict}: {self.names.name(step.end)} would only {self._predict(change)}"
+                return Headline(text, step.start, step, [change])
         return None
+
+    def _span_waits(self) -> str:
+        """Return a suffix with the range of the first incident's outages, if they differ."""
+        names = [option.name for option in self._main.options]
+        for row in self._list_incidents(self._main.reference)[:1]:
+            waits_s = [row.results[name].wait_s for name in names if name in row.results]
+            is_marked = any(row.mark(self._main.reference.name, name) for name in names)
+            if is_marked and all(each.has_wait for each in row.results.values()):
+                levels = _join_levels(_write_wait(min(waits_s)), _write_wait(max(waits_s)))
+                return f" in a year; one outage takes {levels}"
+        return ""
 
     def _describe_shortfall(self) -> Headline:
         summary = self._main.reference.summary
@@ -266,27 +308,70 @@ class HeadlineWriter:
         return next(change for change in shown if 2 * change.share >= largest)
 
     def _find_cost(self, step: OptionStep) -> Headline | None:
-        """Return the main cost of a step as a phrase, such as ``more downtime``."""
-        fatal = set(step.end.fatal_hosts) - set(step.start.fatal_hosts)
-        if any(loss.name in fatal for loss in step.fatal):
-            return Headline(self._name_fatal_loss(step.end, fatal))
+        """Return the main clear cost of a step as a clause, such as ``downtime rises``."""
+        if lost := self._list_lost(step):
+            return Headline(self._state_loss(step, lost))
 
         if cost := self._select(_list_deciding(step.costs)):
-            return Headline(_compare(cost), reasons=[cost])
-        if doubt := self._select(step.doubts):
-            return Headline(f"perhaps {_compare(doubt)}", reasons=[doubt])
+            return Headline(_state_direction(cost), reasons=[cost])
+        if step.end.is_hypothetical:
+            for after_s, before_s, noun in self._list_waits(step):
+                if after_s > before_s:
+                    return Headline(f"prolong {noun}")
         return None
 
-    def _name_fatal_loss(self, option: ComparedOption, hosts: Set[str]) -> str:
-        """Name what the death of some hosts does. Two masters show that a failover came late."""
-        inputs = self.points.inputs.get(option.name)
-        if inputs and hosts.isdisjoint(hosts_of_masters(inputs.design)):
-            return "a single point of failure"
+    def _state_loss(self, step: OptionStep, lost: Sequence[str]) -> str:
+        return (
+            "nothing fails over" if self._is_failover(step, lost) else f"losing {lost[0]} is fatal"
+        )
 
-        deaths = [row for row in self.incidents if row.fault in {f"down {host}" for host in hosts}]
-        column = self._main.options.index(option)
-        is_late = any(row.cells[column].has_two_masters for row in deaths)
-        return "a lasting outage" if is_late else "no failover"
+    def _list_lost(self, step: OptionStep) -> list[str]:
+        """Return the hosts whose death only the end of a step does not survive.
+
+        A single point of failure that has only moved to another host is no loss.
+        """
+        lost = [loss.name for loss in step.fatal if loss.name in step.end.fatal_hosts]
+        lost = [host for host in lost if host not in step.start.fatal_hosts]
+        has_grown = len(step.end.fatal_hosts) > len(step.start.fatal_hosts)
+        return lost if has_grown or self._is_failover(step, lost) else []
+
+    def _list_lost_sites(self, step: OptionStep) -> list[str]:
+        """Return the sites whose loss only the end of a step does not survive, if a row has it."""
+        shown = [row.fault.target for row in self._list_incidents(step.start) if row.fault.is_loss]
+        return [loss.name for loss in step.fatal if loss.kind == "site" and loss.name in shown]
+
+    def _is_failover(self, step: OptionStep, lost: Sequence[str]) -> bool:
+        """Return whether no master is replaced after a loss. Two masters show a late failover."""
+        name = step.end.name
+        inputs = self.points.inputs.get(name)
+        if not lost or (inputs and set(lost).isdisjoint(hosts_of_masters(inputs.design))):
+            return False
+
+        rows = [row for row in self.points.compared if row.name_in(name).target in lost]
+        results = [row.results[name] for row in rows if name in row.results]
+        return not any(result.is_usual(Harm.TWO_MASTERS) for result in results)
+
+    def _list_incidents(self, chosen: ComparedOption) -> list[ComparedFault]:
+        return [row for row in self.incidents if row.is_shown_for(chosen.name)]
+
+    def _list_waits(self, step: OptionStep) -> Iterator[tuple[float, float, str]]:
+        """Yield each shown outage that a step clearly changes: after, before, and its noun."""
+        start, end = step.start.name, step.end.name
+        for row in self._list_incidents(step.start):
+            before, after = row.results.get(start), row.results.get(end)
+            if not (before and after and before.has_wait and after.has_wait):
+                continue
+
+            is_recorded = row.marks is not None and bool(row.mark(start, end))
+            is_judged = is_recorded or row.compare(start, end).deciding is Quantity.WAIT
+            if is_judged and round(before.wait_s) != round(after.wait_s):
+                noun = "a failover" if before.promotes_replica else "an outage"
+                yield after.wait_s, before.wait_s, noun
+
+    def _predict(self, change: Change) -> str:
+        """Describe a change after "would": ``cut downtime from 38 to 27 min a year``."""
+        verb = "raise" if change.is_rise else "cut"
+        return f"{verb} {_name_metric(change.metric)} {self._write_levels(change)}".rstrip()
 
     def _give_reason(self, step: OptionStep, change: Change) -> str:
         """Quote a change; under several conditions, its levels differ, so say where it holds."""
@@ -306,24 +391,18 @@ class HeadlineWriter:
         return ""
 
     def _quote(self, change: Change) -> str:
-        """Describe a change: ``downtime falls from 21 to 11 min a year``, or ``less downtime``."""
-        levels = self._write_levels(change)
-        if not levels:
-            return _compare(change)
-
-        verb = "rise" if change.is_rise else "fall"
-        ending = "" if change.metric.is_count else "s"
-        return f"{_name_metric(change.metric)} {verb}{ending} {levels}"
+        """Describe a change: ``downtime falls from 21 to 11 min a year``."""
+        return f"{_state_direction(change)} {self._write_levels(change)}".rstrip()
 
     def _write_levels(self, change: Change) -> str:
-        """Write ``from 21 to 11 min a year``; empty unless both levels are numbers."""
-        if not (_is_quotable(change.before) and _is_quotable(change.after)):
+        """Write ``from 21 to 11 min a year``; empty unless both levels are estimates."""
+        values = change.before, change.after
+        if any(value is None or value.is_undersampled for value in values):
             return ""
 
-        amounts = fit_format(self.conclusion, change.metric)
-        period = " a year" if change.metric.is_per_year else ""
-        levels = (write_level(value, amounts) for value in (change.before, change.after))
-        return _join_levels(*levels) + period
+        amounts = fit_format(self._main, change.metric)._replace(has_one_unit=False)
+        period = " a year" if change.metric.is_per_year and _is_quotable(change.after) else ""
+        return _join_levels(*(write_level(value, amounts) for value in values)) + period
 
     def _name_subject(self) -> str:
         """Name what is chosen, without an article: ``quorum``, ``design``."""
@@ -368,11 +447,11 @@ def _join_levels(before: str, after: str) -> str:
     return f"from {number if number and after.endswith(f' {unit}') else before} to {after}"
 
 
-def _describe_incident(row: GridRow, before: GridCell, after: GridCell) -> str:
-    """Say what an option gains in a fault, as the predicate of a sentence."""
-    if before.is_lasting and not after.is_lasting:
-        return "survives one more fault"
-    if before.value and after.value and after.value < before.value and before.text != after.text:
-        noun = "a failover" if row.is_failover else "an outage"
-        return f"shortens {noun} {_join_levels(before.text, after.text)}"
-    return "does less harm in one fault"
+def _state_direction(change: Change) -> str:
+    """Return a change as a clause without its levels: ``downtime falls``."""
+    verb = "rise" if change.is_rise else "fall"
+    return f"{_name_metric(change.metric)} {verb}{'' if change.metric.is_count else 's'}"
+
+
+def _write_wait(wait_s: float) -> str:
+    return f"{wait_s:,.0f} s" if wait_s <= SLOW_S else format_seconds(wait_s)

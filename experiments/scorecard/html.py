@@ -4,8 +4,9 @@ from collections.abc import Iterator, Sequence
 from html import escape
 from typing import Final
 
+from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.scorecard import colours
-from sengu.experiments.scorecard.grid import Grid, GridCell, GridColumn
+from sengu.experiments.scorecard.grid import Grid, GridCell, GridColumn, GridRow
 
 _CELL: Final = "text-align: left; vertical-align: top; padding: 0.3em 0.6em; border: 0;"
 _SMALL: Final = "display: block; font-size: 0.86em; font-weight: 400;"
@@ -46,17 +47,29 @@ def _list_rows(grid: Grid) -> Iterator[str]:
             yield f'<th scope="row" style="{style}">{escape(section.heading)}</th>{blank}'
 
         for row in section.rows:
-            label = f'<th scope="row" style="{_CELL} font-weight: 400">{escape(row.label)}</th>'
-            yield label + "".join(_render_cell(cell, section.find_scale(row)) for cell in row.cells)
+            scale = row.scale if row.kind == "total" else 0.0
+            yield _render_label(row) + "".join(_render_cell(cell, scale) for cell in row.cells)
+
+
+def _render_label(row: GridRow) -> str:
+    style = f"{_CELL} font-weight: {700 if row.kind == 'total' else 400};"
+    if row.kind == "item":
+        style += " padding-left: 1.6em;"
+
+    frequency = (
+        f' <small style="{_BOUNDS}">({escape(row.frequency)})</small>' if row.frequency else ""
+    )
+    return f'<th scope="row" style="{style}">{escape(row.label)}{frequency}</th>'
 
 
 def _render_cell(cell: GridCell, scale: float) -> str:
     text = escape(cell.text)
-    if cell.is_lasting:
-        fill = colours.TWO_MASTERS if cell.has_two_masters else colours.OUTAGE
+    if cell.harm:
+        is_split = cell.harm is Harm.TWO_MASTERS
+        fill = colours.TWO_MASTERS if is_split else colours.OUTAGE
         frame = "outline: 0.1em solid white; outline-offset: -0.25em;"
         style = f"background: {fill}; color: white; padding: 0.4em 0.7em;"
-        style += frame if cell.has_two_masters else ""
+        style += frame if is_split else ""
         tile = f'<div style="{style}"><b>{text}</b>{_render_notes(cell.remarks)}</div>'
         return f'<td style="{_CELL}">{tile}</td>'
 
@@ -65,7 +78,7 @@ def _render_cell(cell: GridCell, scale: float) -> str:
         text = f'<b style="color: {colour}" title="{cell.mark}">{text}</b>'
     if cell.bounds:
         text += f' <small style="{_BOUNDS}">({escape(cell.bounds)})</small>'
-    if cell.value:
+    if cell.value and scale:
         width = f"width: {100 * cell.value / scale:.0f}%; min-width: 1px; height: 0.5em"
         text += f'<div class="bar" style="{width}; background: {colour}"></div>'
 

@@ -1,131 +1,190 @@
-"""The label of a single fault, which names a role, and its outcome in each design."""
+"""The rows of a scorecard on one incident, and the line on the faults that are still fatal."""
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
-from statistics import median
+from typing import Final
 
 from sengu.experiments.assessment.verdict.outcome_wording import (
     IN_ORDER_OF_TIME,
+    NO_OUTAGE,
     format_trial_share,
     format_wait,
-    has_several_masters,
-    has_wait,
-    hits_moved_master,
     name_harm,
 )
-from sengu.experiments.estimate.fault_trials import FaultResult, Mark
-from sengu.experiments.outcomes.clauses import build_label
-from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.trial_summary import FATAL, NEW_SHARE, Harm, TrialSummary
-from sengu.experiments.phrases import capitalise_first, join_words
-from sengu.experiments.results.formatting import short_number
+from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
+from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption
+from sengu.experiments.estimate.fault_trials import ComparedFault
+from sengu.experiments.outcomes.comparison import HARMS, Quantity
+from sengu.experiments.outcomes.fault_result import FATAL, FaultResult, Harm
+from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.phrases import capitalise_first
+from sengu.experiments.results.formatting import format_rate, short_number
+from sengu.experiments.scorecard.fault_names import name_incident, name_master
+from sengu.experiments.scorecard.grid import DASH, GridCell, GridRow
+from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import name_share
-from sengu.models.assembly.design.design import DesignSpec
+
+_NO_RATE: Final = "no rate in this profile"
 
 
-def label_fault(targets: Sequence[tuple[Fault, DesignSpec]], placement: Placement) -> str:
-    """Name a fault, given its name in each design: ``Redis master's host (a) dies``."""
-    fault, design = targets[0]
-    template, target = build_label(fault, design)
-    role, *other_roles = {_name_master(*each, placement) for each in targets}
-    role = "" if other_roles else role
+def build_incident_row(row: ComparedFault, points: SweptPoints, choice: Choice) -> GridRow:
+    """Return the row of a fault, whose outages all have one unit."""
+    waits_s = [each.wait_s for each in row.results.values() if each.has_wait and round(each.wait_s)]
+    in_minutes = bool(waits_s) and min(waits_s) >= 60 and max(waits_s) > SLOW_S
 
-    if fault.sort == "process":
-        label = template.format(role or target)
-    elif fault.sort == "host":
-        noun = "pod" if design.hosts[target].pod else "host"
-        label = template.format(f"{role}'s {noun} ({target})" if role else f"Host {target}")
-    elif fault.kind == "cut":
-        label = f"Link {template.format(target).removeprefix('link ')}"
-    else:
-        label = capitalise_first(template).format(target)
+    reference = choice.reference.name
+    judged = {row.compare(reference, option.name).deciding for option in choice.options}
+    usual = {harm for each in row.results.values() for harm in FATAL if each.is_usual(harm)}
+    judged -= {quantity for quantity, harm in HARMS.items() if harm in usual}
+    if row.marks is not None:  # Any harm may have decided a recorded mark.
+        judged |= HARMS.keys() - {Quantity.SLOW}
+    is_death = bool(name_master(row, points)) and row.fault.is_loss and row.marks is None
 
-    if placement == INITIAL:
-        return label
-    if role and fault.sort == "host" and hits_moved_master(fault, placement):
-        return f"{label}, after a failover"
-    return f"{label}, {placement.describe(names_stores=has_several_masters(design))}"
+    cells = []
+    for name in (option.name for option in choice.options):
+        result = row.results.get(name)
+        if result is None:
+            cells.append(GridCell(name, DASH))
+            continue
+
+        if result.has_wait:
+            cell = _describe_wait(name, result, judged, in_minutes=in_minutes)
+        else:
+            cell = _describe_harm(name, result, judged, is_death=is_death)
+
+        # A study that recorded its cells shows them whole.
+        remarks = cell.remarks[:1] if row.marks is None else cell.remarks
+        fault = f"{row.name_in(name).name} {row.clause}".rstrip() if name in row.renamed else ""
+        mark = row.mark(reference, name)
+        cells.append(cell._replace(remarks=remarks, mark=mark, trials=result.trials, fault=fault))
+
+    return GridRow(
+        label=capitalise_first(name_incident(row, points)),
+        cells=cells,
+        kind="incident",
+        metric="outage_s",
+        frequency=_describe_rate(row, points, [choice.reference, *choice.options]),
+        fault=f"{row.fault.name} {row.clause}".rstrip(),
+        placement=row.placement.name,
+        is_failover=reference in row.results and row.results[reference].promotes_replica,
+    )
 
 
-def _name_master(fault: Fault, design: DesignSpec, placement: Placement) -> str:
-    """Name the masters that a fault of a host or process hits: ``Redis master``; may be empty."""
-    servers = [program for program in design.programs() if program.system.stores_data]
-    systems = {server.group: server.system for server in servers}
-    master_hosts = {server.group: server.copies for server in servers if server.copies}
-    master_hosts |= placement.moves
+def _describe_wait(
+    design: str, result: FaultResult, judged: set[Quantity | None], *, in_minutes: bool
+) -> GridCell:
+    """Return the usual outage, with its remarks in the order of their importance."""
+    wait_s = result.wait_s
+    text = f"{short_number(wait_s / 60)} min" if in_minutes else f"{wait_s:,.0f} s"
 
-    hit = [server for server in servers if server.host == master_hosts.get(server.group)]
-    hit = [server for server in hit if server.host == fault.host]
-    if fault.sort == "process":
-        hit = [server for server in hit if server.process == fault.names[0]]
-    if not hit:
-        return ""
-
-    # Only the name of a store distinguishes two of one kind.
-    counts = Counter(system.singular for system in systems.values())
-    names = [
-        each.system.singular if counts[each.system.singular] == 1 else each.group for each in hit
+    # A master that is lost is a second one only when it runs again.
+    remarks = [
+        f"then {_name_with_share(result, h)}" for h in IN_ORDER_OF_TIME if result.is_usual(h)
     ]
-    owners = join_words(names) if len(names) <= 2 else f"{names[0]} and another"
-    return f"{owners} {hit[0].system.leader}"
+    remarks += _list_rarer_harms(result, judged)
+    if share := name_share(result.waiting_share):
+        remarks.append(f"for {share} of the users")
+
+    lesser = []
+    if result.loses_writes and not result.is_usually_fatal:
+        lesser.append(f"{short_number(result.writes_lost)} writes lost")
+    if result.other_wait_share:
+        share = _format_share(result.other_wait_share, result)
+        lesser.insert(Quantity.SLOW not in judged, f"{format_wait(result.other_wait_s)} {share}")
+
+    is_judged = not judged.isdisjoint((Quantity.LOST_WRITES, Quantity.SLOW))
+    remarks = [*lesser, *remarks] if is_judged and not result.is_fatal else [*remarks, *lesser]
+    return GridCell(design, text if round(wait_s) else NO_OUTAGE, remarks, value=wait_s)
 
 
-def read_incident(trials: TrialSummary, mark: Mark = "") -> FaultResult:
-    """Summarise the trials of a fault: their usual outcome, and then the rarer ones."""
-    usual = list(filter(trials.is_usual, IN_ORDER_OF_TIME))
-    harms = [_describe_harm(trials, harm) for harm in usual]
-    remarks = list(_list_remarks(trials))
-    count = len(trials.outcome.trials)
+def _describe_harm(
+    design: str, result: FaultResult, judged: set[Quantity | None], *, is_death: bool
+) -> GridCell:
+    """Return the usual lasting harms, with what ends them and the first rarer outcome."""
+    usual = list(filter(result.is_usual, IN_ORDER_OF_TIME))
+    text = ", ".join(_name_with_share(result, harm) for harm in usual)
+    clauses = list(_describe_end(result, usual[0]))
 
-    if has_wait(trials):
-        # A master that is lost is a second one only when it runs again.
-        later = [f"then {harm}" for harm in harms]
-        if share := name_share(trials.waiting_share):
-            later.insert(0, f"for {share} of the users")
-        return FaultResult(trials.wait_s, "", [*later, *remarks], count, mark)
-
-    ends = list(_describe_end(trials, usual))
-    if usual == [Harm.DOWN] and not trials.is_nearly_certain(Harm.DOWN):
+    if usual == [Harm.DOWN]:
         # A share of the trials must not follow a share of the users: "half down in 1 of 2".
-        harms = [name_harm(trials, Harm.DOWN)]
-        ends = [f"{ends[0]}, {_format_share(len(trials.select(Harm.DOWN)), trials)}"]
-    return FaultResult(None, ", ".join(harms), [*ends, *remarks], count, mark)
+        is_stuck = is_death and result.affects_all_users and not result.promotes_replica
+        text = "no failover" if is_stuck else name_harm(result, Harm.DOWN)
+        if not result.is_nearly_certain(Harm.DOWN):
+            clauses[0] += f", {_format_share(result.share_of(Harm.DOWN), result)}"
+
+    clauses += list(_list_rarer_harms(result, judged))[:1]
+    if Quantity.WAIT in judged and result.often_recovers:
+        clauses.append(f"outage: {format_wait(result.wait_s)}".replace(NO_OUTAGE, "none"))
+
+    harm = Harm.TWO_MASTERS if Harm.TWO_MASTERS in usual else usual[0]
+    return GridCell(design, text, ["; ".join(clauses)] if clauses else [], harm=harm)
 
 
-def _describe_harm(trials: TrialSummary, harm: Harm) -> str:
-    name = name_harm(trials, harm)
-    if trials.is_nearly_certain(harm):
-        return name
-    return f"{name} {_format_share(len(trials.select(harm)), trials)}"
-
-
-def _describe_end(trials: TrialSummary, harms: Sequence[Harm]) -> Iterator[str]:
-    """Say when the first of some lasting harms ends; lost data does not return."""
-    if harms[0] is Harm.DOWN and trials.is_down_after_repair:
+def _describe_end(result: FaultResult, harm: Harm) -> Iterator[str]:
+    """Say when a lasting harm ends; lost data does not return."""
+    if harm is Harm.DOWN and result.is_down_after_repair:
         yield "after the repair"
-    elif harms[0] is not Harm.DATA_LOST:
-        selected = trials.select(harms[0])
-        ends = [each.serving if harms[0] is Harm.DOWN else each.one_master for each in selected]
-        needs_operator = 2 * ends.count("by a person") > len(ends)
-        yield "until an operator acts" if needs_operator else "until the repair"
+    elif harm in result.ended_by_operator or (harm is Harm.DOWN and result.yields_to_operator):
+        yield "until an operator acts"
+    elif harm is not Harm.DATA_LOST:
+        yield "until the repair"
 
 
-def _list_remarks(trials: TrialSummary) -> Iterator[str]:
-    """Yield the usual loss of writes, each notable rarer harm, and a second length of the wait."""
-    if trials.loses_writes and not trials.is_usually_fatal:
-        yield f"{short_number(trials.writes_lost)} writes lost"
-
+def _list_rarer_harms(result: FaultResult, judged: set[Quantity | None]) -> Iterator[str]:
+    """Yield those that the trials establish, or that decide the mark."""
+    deciding = {HARMS[quantity] for quantity in judged if quantity in HARMS}
     for harm in FATAL:
-        if trials.is_notable(harm) and not trials.is_usual(harm):
-            yield _describe_harm(trials, harm)
-
-    least = NEW_SHARE * len(trials.outcome.trials)
-    others_s = [group for group in trials.waits_s[1:] if len(group) >= least]
-    if has_wait(trials) and others_s:
-        longest_s = max(others_s)
-        yield f"{format_wait(median(longest_s))} {_format_share(len(longest_s), trials)}"
+        is_shown = result.is_established(harm) or (harm in deciding and result.is_notable(harm))
+        if is_shown and not result.is_usual(harm):
+            yield _name_with_share(result, harm)
 
 
-def _format_share(count: int, trials: TrialSummary) -> str:
-    return format_trial_share(count, len(trials.outcome.trials)).removesuffix(" trials")
+def _name_with_share(result: FaultResult, harm: Harm) -> str:
+    """Name a harm, with its share unless every trial has it."""
+    name = name_harm(result, harm)
+    share = result.share_of(harm)
+    return name if result.is_nearly_certain(harm) else f"{name} {_format_share(share, result)}"
+
+
+def _format_share(share: float, result: FaultResult) -> str:
+    count = round(share * result.trials)
+    return format_trial_share(count, result.trials).removesuffix(" trials")
+
+
+def _describe_rate(
+    row: ComparedFault, points: SweptPoints, options: Sequence[ComparedOption]
+) -> str:
+    """Say how often a fault happens in the first design that has it, and not only its equal."""
+    for option in options:
+        fault = row.name_in(option.name)
+        inputs = points.find_inputs(option.summary)
+        if (
+            inputs
+            and option.name in row.results
+            and fault.sort == row.fault.sort
+            and not row.clause
+        ):
+            rates = FaultRates(inputs.design, inputs.profile)
+            if rates.per_year(fault):
+                return format_rate(rates.per_year(fault))
+            if rates.covers(fault):
+                return "rarely this long"
+    return _NO_RATE if points.inputs and not row.clause else ""
+
+
+def describe_fatal(
+    points: SweptPoints, option: ComparedOption, shown: Sequence[ComparedFault]
+) -> list[str]:
+    """Name the likeliest lasting harms of an option that no row shows, each with its frequency."""
+    faults = [row.name_in(option.name) for row in shown if option.name in row.results]
+
+    texts = []
+    for row in points.fatal:
+        result = row.results.get(option.name)
+        if result is None or row.fault in faults:
+            continue
+
+        is_plain = result.stops_all_users and result.is_nearly_certain(Harm.DOWN)
+        harms = [_name_with_share(result, h) for h in IN_ORDER_OF_TIME if result.is_usual(h)]
+        remarks = [_describe_rate(row, points, [option]), *([] if is_plain else harms[-1:])]
+        texts.append(f"{name_incident(row, points)} ({', '.join(filter(None, remarks))})")
+    return texts

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from sengu.experiments.estimate.analysis.sweep.labels import label_name, quote_label
+from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption
 from sengu.experiments.phrases import join_words
 from sengu.experiments.text.parameter_names import (
@@ -47,7 +47,7 @@ class Names:
         """Name an option in a sentence that has named its settings already."""
         if not option.values:
             return f"“{self.label(option)}”"
-        return " and ".join(quote_label(spell_value(label)) for label in option.values.values())
+        return " and ".join(_quote(spell_value(label)) for label in option.values.values())
 
     def name_fully(self, option: ComparedOption, keys: Sequence[str] = ()) -> str:
         """Name an option with its settings, or only with ``keys``: ``check interval 10 s``."""
@@ -64,9 +64,7 @@ class Names:
 
     def assign(self, option: ComparedOption, preposition: str, keys: Sequence[str] = ()) -> str:
         """Name each setting, or only ``keys``, before its value: ``the quorum to 2``."""
-        values = {
-            key: quote_label(spell_value(option.values[key])) for key in keys or option.values
-        }
+        values = {key: _quote(spell_value(option.values[key])) for key in keys or option.values}
         return join_words([f"{self.name_setting(k)} {preposition} {v}" for k, v in values.items()])
 
     def name_condition(self, choice: Choice) -> str:
@@ -81,3 +79,8 @@ class Names:
         names = [shorten_name(name) for name in self.words.values()]
         name = shorten_name(self.words[key])
         return name if names.count(name) == 1 else self.words[key]
+
+
+def _quote(label: str) -> str:
+    """Quote a value whose own commas would be ambiguous in a sentence."""
+    return f"“{label}”" if ", " in label else label

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Final
 
 lazy import pandas as pd
 lazy from rich.table import Table
@@ -13,8 +13,10 @@ from sengu.experiments.scorecard.grid import Grid, GridCell
 from sengu.experiments.scorecard.table import format_grid
 from sengu.models.base.unlisted import unlisted
 
+_ROW_KEYS: Final = ("metric", "fault", "placement", "kind", "frequency", "part_of")
 
-@unlisted("conclude", "grid", "inputs", "legend", "source")
+
+@unlisted("conclude", "grid", "inputs", "legend", "rate_range", "source")
 @dataclass(frozen=True, eq=False, repr=False)
 class Scorecard(Renderable):
     """The effect of each design or swept value on one incident and on an average year.
@@ -24,7 +26,9 @@ class Scorecard(Renderable):
     Attributes:
         legend, source: the two lines of a figure's footnote; the second has the ``inputs``, which
             are the design and the profile, and the main caution.
+        rate_range: the downtime under other rates, if ``source`` has another caution.
         headline: the decision and its main reason.
+        notes: the totals without a clear difference, and the faults that are still fatal.
         cautions: the reasons not to rely on it, one sentence each, the most important first.
         cause: a sentence on the fault that explains most of the annual difference; may be empty.
     """
@@ -36,6 +40,8 @@ class Scorecard(Renderable):
     inputs: str = ""
     cautions: Sequence[str] = ()
     cause: str = ""
+    notes: Sequence[str] = ()
+    rate_range: str = ""
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -43,14 +49,20 @@ class Scorecard(Renderable):
 
         Columns: section, row and column (their labels); design; text, remarks and mark ("better",
         "worse" or empty); metric (outage_s, or a column of `sengu.Results.frame`), with its value,
-        low and high; and for an incident, its fault and placement, and the number of trials.
+        low and high; for an incident, its fault and placement, and the number of trials; kind
+        ("incident", "total", "item" or "text"); frequency; and for an item, the metric that it is
+        part_of.
         """
         records = []
         for row in self.json()["rows"]:
             for column, cell in zip(self.grid.columns, row.pop("cells"), strict=True):
                 labels = {"section": row["section"], "row": row["label"], "column": column.label}
-                names = {key: row[key] for key in ("metric", "fault", "placement")}
-                records.append(labels | cell | names | {"remarks": "; ".join(cell["remarks"])})
+                names = {key: row[key] for key in _ROW_KEYS}
+                own = {
+                    "remarks": "; ".join(cell["remarks"]),
+                    "fault": cell["fault"] or row["fault"],
+                }
+                records.append(labels | cell | names | own)
         return pd.DataFrame(records).astype(dict.fromkeys(("value", "low", "high"), float))
 
     def json(self) -> dict[str, Any]:
@@ -70,7 +82,13 @@ class Scorecard(Renderable):
             for row in section.rows
         ]
         footnote = [" ".join(self.legend), self.source]
-        return {"headline": self.headline, "columns": columns, "rows": rows, "footnote": footnote}
+        return {
+            "headline": self.headline,
+            "columns": columns,
+            "rows": rows,
+            "notes": list(self.notes),
+            "footnote": footnote,
+        }
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the table, the headline, the cautions and the cause."""
@@ -80,6 +98,7 @@ class Scorecard(Renderable):
 
     def conclude(self) -> Iterable[str]:
         """Yield the lines below the table."""
+        yield from (f"{note}." for note in self.notes)
         yield format_heading(f"{self.headline}.")
         yield from self.cautions
         yield from filter(None, [self.cause])
@@ -89,5 +108,5 @@ class Scorecard(Renderable):
 
 
 def _to_json(cell: GridCell) -> dict[str, Any]:
-    keys = ("design", "text", "remarks", "mark", "value", "low", "high", "trials")
+    keys = ("design", "text", "remarks", "mark", "value", "low", "high", "trials", "fault")
     return {key: getattr(cell, key) for key in keys} | {"remarks": list(cell.remarks)}

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from sengu.experiments.display import compact_table
-from sengu.experiments.scorecard.grid import MAX_COLUMNS, Grid, GridCell, GridColumn
+from sengu.experiments.scorecard.grid import MAX_COLUMNS, Grid, GridCell, GridColumn, GridRow
 from sengu.experiments.scorecard.html import render_grid
 
 
@@ -33,7 +33,7 @@ def _list_rows(grid: Grid) -> Iterator[list[str]]:
             yield [compact_table.Section(section.heading + (" (95 % CI)" if has_bounds else ""))]
 
         for row in section.rows:
-            label = row.label if section.heading else compact_table.Section(row.label)
+            label = _write_label(row) if section.heading else compact_table.Section(row.label)
             yield [label, *(_write_cell(cell, has_bounds=True) for cell in row.cells)]
 
 
@@ -52,6 +52,11 @@ def _turn(grid: Grid) -> compact_table.CompactTable:
     return compact_table.CompactTable([grid.subject, *[""] * width], rows)
 
 
+def _write_label(row: GridRow) -> str:
+    label = f"{row.label} ({row.frequency})" if row.frequency else row.label
+    return f"- {label}" if row.kind == "item" else label
+
+
 def _write_heading(column: GridColumn, gap: str) -> str:
     if not column.notes:
         return column.label
@@ -61,7 +66,7 @@ def _write_heading(column: GridColumn, gap: str) -> str:
 def _write_cell(cell: GridCell, *, has_bounds: bool) -> str:
     text = f"{cell.mark}: {cell.text}" if cell.mark else cell.text
     remarks = list(cell.remarks)
-    if cell.is_lasting and remarks:
+    if cell.harm and remarks:
         text += f" {remarks.pop(0)}"
 
     bounds = f"\n({cell.bounds})" if has_bounds and cell.bounds else ""

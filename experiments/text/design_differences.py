@@ -8,8 +8,6 @@ from sengu.experiments.spec.resolved import resolved_tree
 from sengu.models.assembly.design.design import DESCRIPTIVE, DesignSpec
 from sengu.models.base.system import System
 
-_ORDINALS: Final = {2: "second", 3: "third", 4: "fourth", 5: "fifth"}
-
 _AMBIGUOUS_KEYS: Final = ("version", "restart", "mode", "interval", "of", "check")
 """Keys that are ambiguous without the name of their block."""
 
@@ -30,71 +28,63 @@ class _ChangedOption(NamedTuple):
         return " ".join(self.path[-2:]) if key in _AMBIGUOUS_KEYS else key
 
 
-def list_differences(first: DesignSpec, other: DesignSpec, *, brief: bool = False) -> list[str]:
-    """List how ``other`` differs from ``first``: hosts, then programs, then options.
-
-    A ``brief`` list omits the old values of the options.
-    """
+def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
+    """List how ``other`` differs from ``first``: hosts, then programs, then options."""
     return [
         *_compare_hosts(first, other),
         *_compare_programs(first, other),
-        *_compare_options(first, other, brief=brief),
+        *_compare_options(first, other, brief=False),
     ]
 
 
+def list_settings(first: DesignSpec, other: DesignSpec) -> list[str]:
+    """List the moves and the new values of ``other``; none if it has other hosts or programs."""
+    before, after = (
+        {system: len(hosts) for system, hosts in group_hosts_by_system(design).items()}
+        for design in (first, other)
+    )
+    if first.hosts.keys() != other.hosts.keys() or before != after:
+        return []
+
+    moves = [*_compare_hosts(first, other), *_compare_programs(first, other)]
+    return [*moves, *_compare_options(first, other, brief=True)]
+
+
 def _compare_hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    """Yield the hosts that were added, moved or removed."""
-    known_sites = list(first.sites)
-    server_counts = _count_by_system(first)
-
+    """Yield the hosts that were moved, and those that only one design has."""
     for name, host in other.hosts.items():
-        if name in first.hosts and first.hosts[name].site == host.site:
-            continue
+        if name in first.hosts and first.hosts[name].site != host.site:
+            yield f"{name} at {_name_site(host.site, first)}"
 
-        location = host.site
-        if host.site not in known_sites:
-            known_sites.append(host.site)
-            location = f"a {_format_ordinal(len(known_sites))} site ({host.site})"
-
-        if name in first.hosts:
-            yield f"{name} at {location}"
-            continue
-
-        system = _find_data_store(other, name)
-        if system is None:
-            yield f"one more host ({name}) at {location}"
-        else:
-            server_counts[system] = server_counts.get(system, 0) + 1
-            ordinal = _format_ordinal(server_counts[system])
-            yield f"a {ordinal} {system.singular} server ({name}) at {location}"
-
+    added = [name for name in other.hosts if name not in first.hosts]
     removed = [name for name in first.hosts if name not in other.hosts]
-    if removed:
+    if added and removed:
+        yield f"{join_words(added)} in place of {join_words(removed)}"
+    elif removed:
         yield f"no host {join_words(removed, 'or')}"
+    else:
+        for name in added:
+            yield f"one more host ({name}) at {_name_site(other.hosts[name].site, first)}"
 
 
-def _find_data_store(design: DesignSpec, host: str) -> System | None:
-    """Return the first system that stores data on a host, if any does."""
-    for program in design.programs():
-        if program.host == host and program.system.stores_data:
-            return program.system
-    return None
+def _name_site(site: str, first: DesignSpec) -> str:
+    return site if site in first.sites else f"a new site ({site})"
 
 
 def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
-    """Yield changes in the number or placement of programs on the hosts that both designs have."""
+    """Yield the changes in the number or the placement of programs."""
     before = group_hosts_by_system(first)
     after = group_hosts_by_system(other)
-    common_hosts = first.hosts.keys() & other.hosts.keys()
 
     for system in before | after:
-        old = [host for host in before.get(system, []) if host in common_hosts]
-        new = [host for host in after.get(system, []) if host in common_hosts]
-        if len(old) != len(new):
-            noun = system.singular if len(new) == 1 else system.plural
-            yield f"{len(new)} {noun} in place of {len(old)}" if new else f"no {noun}"
+        old, new = before.get(system, []), after.get(system, [])
+        noun = system.singular if len(new) == 1 else system.plural
+        if not new:
+            yield f"no {system.singular}"
+        elif len(old) != len(new):
+            yield f"{len(new)} {noun} in place of {len(old) or 'none'}"
         elif sorted(old) != sorted(new):
-            yield f"{system.plural} on {', '.join(new)}"
+            yield f"{noun} on {', '.join(new)}"
 
     for service, new in other.line_order.items():
         old = first.line_order.get(service, [])
@@ -109,14 +99,6 @@ def group_hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
         if program.text:
             hosts.setdefault(program.system, []).append(program.host)
     return hosts
-
-
-def _count_by_system(design: DesignSpec) -> dict[System, int]:
-    return {system: len(hosts) for system, hosts in group_hosts_by_system(design).items()}
-
-
-def _format_ordinal(number: int) -> str:
-    return _ORDINALS.get(number, "further")
 
 
 def _compare_options(first: DesignSpec, other: DesignSpec, *, brief: bool) -> Iterator[str]:

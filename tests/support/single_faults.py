@@ -13,7 +13,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE
 from sengu.experiments.assessment.findings.ranking import rank_findings
 from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
+from sengu.experiments.assessment.table.trials import DesignTrials
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+from sengu.experiments.commands.base.fault_trials import tabulate_outcomes
 from sengu.experiments.estimate.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.estimate.annual.harm import coefficients_of
 from sengu.experiments.estimate.annual.model import random_signs
@@ -23,8 +25,6 @@ from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, FailureMode, p
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.survey import FaultOutcome, sort_worst_first, survey_faults
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
-from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
 
 _CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}
 HOST_CRASHES = sengu.profile({"title": "Host crashes", "faults": {"crash": _CRASH}}).spec

@@ -4,7 +4,7 @@ A table gives some rows more trials than others, and the worst of more trials is
 Each row is therefore compared on the same seeds.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.changes import (
@@ -21,9 +21,9 @@ from sengu.experiments.assessment.differences.counterparts import (
 )
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
-from sengu.experiments.outcomes.clauses import hosts_of_masters
+from sengu.experiments.outcomes.clauses import list_stores_by_master
 from sengu.experiments.outcomes.fault import lose_host
-from sengu.experiments.outcomes.outcomes import Outcomes
+from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
 
@@ -105,20 +105,26 @@ def _compare_new_placement(
 ) -> Iterator[FaultChange]:
     """Yield the rows with a master on a new host that are worse than in any old placement.
 
-    The loss of that host is also compared with the loss of each old master's host.
+    Only the placements of the same store count. The loss of that host is also compared with the
+    loss of the store's old master.
     """
     old_design = before.outcomes.design
     counterparts = Counterparts(now.outcomes.design, old_design)
-    deaths = {(lose_host(host),) for host in hosts_of_masters(old_design)}
+    store = counterparts.place(placement).store
+    masters = [
+        host for host, stores in list_stores_by_master(old_design).items() if store in stores
+    ]
+    cases = [case for case in before.outcomes.cases if case.placement.moves.keys() <= {store}]
 
     for outcome in now.outcomes.select(placement):
-        faults = {counterparts.of(outcome.mode.faults)}
+        faults = counterparts.of(outcome.mode.faults)
+        similar = [case for case in cases if case.outcome.mode.faults == faults]
         if outcome.mode.fault == lose_host(placement.host):
-            faults |= deaths
+            deaths = [case for case in cases if _kills_master(case, masters)]
+            similar = [case for case in cases if case in similar or case in deaths]
 
         # The rows are sorted, so the first is the worst.
-        similar = (case for case in before.outcomes.cases if case.outcome.mode.faults in faults)
-        worst = next(similar, None)
+        worst = next(iter(similar), None)
         if FaultChange(outcome.fault, worst.outcome if worst else None, outcome).direction != WORSE:
             continue
 
@@ -131,3 +137,8 @@ def _compare_new_placement(
         )
         if change.direction == WORSE:
             yield change
+
+
+def _kills_master(case: FaultCase, initial_hosts: Sequence[str]) -> bool:
+    hosts = case.placement.hosts or initial_hosts
+    return case.outcome.mode.is_loss and case.outcome.mode.fault.host in hosts

@@ -1,31 +1,29 @@
-"""Compare the FMEA tables of a design before and after a change, fault by fault.
-
-Both designs are simulated with the same seeds, so their timers have the same phases. A fault that
-the change does not affect has exactly the same consequences.
-"""
+"""What `compare_results` means for a gate, and for the cost or the gain of a change."""
 
 from collections.abc import Iterable, Sequence
 from statistics import fmean
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import SurveyedDesign, match_faults
+from sengu.experiments.outcomes.comparison import (
+    COSTS,
+    GATE,
+    Quantity,
+    ResultDifference,
+    compare_results,
+)
 from sengu.experiments.outcomes.consequences import LONG_S, Consequences
 from sengu.experiments.outcomes.fault_row import (
     LONG,
     PERSON,
-    OutageDuration,
     fault_row,
-    recovery_rank,
 )
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.margins import (
-    LARGE_S,
-    LARGE_WRITES,
     MANY_WRITES,
-    NOTABLE_S,
-    NOTABLE_WRITES,
     SERIOUS_WRITES,
     Margin,
     judge_trials,
@@ -35,7 +33,7 @@ from sengu.experiments.simulation.trials.causes import HarmKind
 BETTER: Final = -1
 UNCHANGED: Final = 0
 WORSE: Final = 1
-"""The directions in which a column of the table can change."""
+"""The directions in which a row of the table can change."""
 
 FEW_WRITES: Final = 10
 """Heuristic: up to this many writes may be in flight during a normal failover."""
@@ -46,24 +44,16 @@ ENOUGH: Final = 0.5
 ENOUGH_FOR_DELAY: Final = 0.7
 """Heuristic: the same for an outage that ends by itself, which is a sum of several waits."""
 
-_WIDER_SHARE: Final = 0.1
-"""Heuristic: an outage has spread if its share of the users has grown by more than this."""
-
 OUTAGE: Final = "service is down for more than {limit}"
 TWO_MASTERS: Final = "two masters accept writes for more than {limit}"
 LOST: Final = f"{MANY_WRITES:,} more acknowledged writes are lost"
 """The reasons why a CI check fails. Each fault has at most one."""
 
 
-class Directions(NamedTuple):
-    """The change in each column of the FMEA table: `BETTER`, `UNCHANGED` or `WORSE`."""
-
-    median_outage: int
-    worst_outage: int
-    split_brain: int
-    lost_writes: int
-    recovery: int
-    needs_operator: int
+_OF_OUTAGE: Final = {
+    Quantity.DOWN, Quantity.USERS, Quantity.SLOW, Quantity.WAIT, Quantity.WORST_OUTAGE,
+}  # fmt: skip
+_OF_SPLIT_BRAIN: Final = {Quantity.TWO_MASTERS, Quantity.WORST_SPLIT_BRAIN}
 
 
 class FaultChange(NamedTuple):
@@ -86,65 +76,35 @@ class FaultChange(NamedTuple):
 
     @property
     def kind(self) -> str:
-        """The kind of the fault; that of the first, for a pair."""
+        """The kind of the fault; that of the second, for a pair."""
         outcome = self.now or self.before
         assert outcome is not None
-        return outcome.mode.fault.kind
+        return outcome.mode.faults[-1].kind
 
     @property
-    def columns(self) -> Directions:
-        """The direction of change in each column of the table.
-
-        A column is unchanged if the difference is small, may be due to chance, or is lost in
-        rounding.
-        """
-        old = fault_row(self.before)
-        new = fault_row(self.now)
-
-        # Small differences in both directions are noise between trials.
-        median_outage = _compare_durations(old.down, new.down)
-        worst_outage = _compare_durations(old.worst, new.worst)
-        is_small = _is_close(old.down, new.down) and _is_close(old.worst, new.worst)
-        if is_small and self._trials_disagree("outage"):
-            median_outage = worst_outage = UNCHANGED
-
-        lasts_in_both = not old.worst.is_brief and not new.worst.is_brief
-        if lasts_in_both and worst_outage == UNCHANGED:
-            worst_outage = _compare(old.affects_all_users, new.affects_all_users)
-
-        split_brain = _compare_durations(old.two_masters, new.two_masters)
-        if _is_close(old.two_masters, new.two_masters) and self._trials_disagree("split brain"):
-            split_brain = UNCHANGED
-
-        return Directions(
-            median_outage=median_outage,
-            worst_outage=worst_outage,
-            split_brain=split_brain,
-            lost_writes=_compare_amounts(old.writes_lost, new.writes_lost, NOTABLE_WRITES),
-            recovery=_compare(recovery_rank(old.returns), recovery_rank(new.returns)),
-            needs_operator=_compare(old.requires_operator, new.requires_operator),
-        )
+    def difference(self) -> ResultDifference:
+        """The quantities that have changed, in the usual trial or in the worst."""
+        return compare_results(summarise(self.before), summarise(self.now), GATE)
 
     @property
     def direction(self) -> int:
-        """`WORSE` if any column is worse, else `BETTER` if any is better, else `UNCHANGED`."""
-        columns = self.columns
-        if WORSE in columns:
+        """`WORSE` if any quantity is worse, else `BETTER` if any is better, else `UNCHANGED`."""
+        worse, better, _ = self.difference
+        if worse:
             return WORSE
-        return BETTER if BETTER in columns else UNCHANGED
+        return BETTER if better else UNCHANGED
 
     @property
     def mixed(self) -> bool:
-        """Whether one column is worse and another is better."""
-        columns = self.columns
-        return WORSE in columns and BETTER in columns
+        """Whether one quantity is worse and another is better."""
+        worse, better, _ = self.difference
+        return bool(worse and better)
 
     @property
     def only_after(self) -> bool:
         """Whether the only change is that redundancy is not restored after the fault."""
-        columns = self.columns
-        changed = [column for column in columns if column != UNCHANGED]
-        return columns.needs_operator == WORSE and len(changed) == 1
+        worse, better, _ = self.difference
+        return worse == (Quantity.OPERATOR,) and not better
 
     def exceeds(self, limit_s: float) -> str:
         """Return the harm by which this fault fails a CI check; empty if it passes.
@@ -154,29 +114,19 @@ class FaultChange(NamedTuple):
         if self.now is None:
             return ""
 
-        columns = self.columns
+        worse = set(self.difference.worse)
         new = fault_row(self.now)
-        is_longer = WORSE in (columns.median_outage, columns.worst_outage)
-        if is_longer and (self.now.down_worst_s > limit_s or new.worst.ends == PERSON):
+        if worse & _OF_OUTAGE and (self.now.down_worst_s > limit_s or new.worst.ends == PERSON):
             return OUTAGE
 
         is_long_split = self.now.split_brain_s > limit_s or new.two_masters.ends == PERSON
-        if columns.split_brain == WORSE and is_long_split:
+        if worse & _OF_SPLIT_BRAIN and is_long_split:
             return TWO_MASTERS
-        if columns.recovery == WORSE and new.returns == "by a person":
+        if Quantity.RECOVERY in worse and new.returns == "by a person":
             return OUTAGE
 
         added_loss = new.writes_lost - fault_row(self.before).writes_lost
-        return LOST if columns.lost_writes == WORSE and added_loss >= MANY_WRITES else ""
-
-    def _trials_disagree(self, harm: HarmKind) -> bool:
-        """Return whether a harm has grown with one seed, and shrunk with another."""
-        if self.before is None or self.now is None:
-            return False
-
-        pairs = zip(self.before.trials, self.now.trials, strict=False)
-        directions = {_compare(old.amount_of(harm), new.amount_of(harm)) for old, new in pairs}
-        return WORSE in directions and BETTER in directions
+        return LOST if Quantity.WORST_LOST_WRITES in worse and added_loss >= MANY_WRITES else ""
 
 
 def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[FaultChange]:
@@ -223,36 +173,23 @@ def change_headline(changed: Sequence[FaultChange], now: str, before: str) -> st
 
 def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind | None:
     """Return the most serious harm of a fault that has grown by a large margin."""
-    if _is_split_brain_worse(before, after):
+    old, new = summarise(before), summarise(after)
+    worse = compare_results(old, new, COSTS).worse
+    if Quantity.WORST_SPLIT_BRAIN in worse and new.worst.split_brain >= LONG:
         return "split brain"
-    if _is_outage_worse(before, after):
+
+    # Of brief outages the median counts, since one split vote more among a few trials is chance.
+    # A lasting one must end in a worse way, or stop more users.
+    if new.worst.outage.is_brief:
+        is_graver = old.worst.outage.is_brief and Quantity.WAIT in worse
+    else:
+        is_other = (
+            new.worst.outage.ends != old.worst.outage.ends or new.worst.share > old.worst.share
+        )
+        is_graver = is_other and Quantity.WORST_OUTAGE in worse
+    if is_graver:
         return "outage"
-    if _has_grown(fault_row(before).writes_lost, fault_row(after).writes_lost, LARGE_WRITES):
-        return "lost writes"
-    return None
-
-
-def _is_split_brain_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
-    """Return whether a long split brain ends in a worse way than before, or much later."""
-    old = fault_row(before).two_masters
-    new = fault_row(after).two_masters
-    if new <= old or new < LONG:
-        return False
-    return new.ends > old.ends or _has_grown(old.seconds, new.seconds, LARGE_S)
-
-
-def _is_outage_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
-    """Return whether a wait is much longer, or a lasting outage ends worse or has spread."""
-    old = fault_row(before)
-    new = fault_row(after)
-
-    if new.worst.is_brief:
-        # The median, since one split vote more or less among a few trials is chance.
-        return old.worst.is_brief and _has_grown(old.down.seconds, new.down.seconds, LARGE_S)
-
-    if new.worst.ends != old.worst.ends:
-        return new.worst.ends > old.worst.ends
-    return before is not None and after.unserved.share > before.unserved.share + _WIDER_SHARE
+    return "lost writes" if Quantity.WORST_LOST_WRITES in worse else None
 
 
 def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
@@ -280,7 +217,7 @@ def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> boo
 
     if _has_grown(old.writes_lost, new.writes_lost, SERIOUS_WRITES):
         return False
-    if _is_split_brain_worse(before, after):
+    if worsened_harm(before, after) == "split brain":
         return False
 
     no_longer_needs_operator = old.worst.ends == PERSON and new.worst.ends != PERSON
@@ -339,32 +276,5 @@ def _is_cut_off(trial: Consequences, harm: HarmKind) -> bool:
     return endings.get(harm) == "by a person" and not trial.mended
 
 
-def _is_close(old: OutageDuration, new: OutageDuration) -> bool:
-    """Return whether two harms both end by themselves, less than `LONG_S` apart."""
-    return old.is_brief and new.is_brief and abs(new.seconds - old.seconds) < LONG_S
-
-
 def _has_grown(old: float, new: float, margin: Margin) -> bool:
-    return _compare_amounts(old, new, margin) == WORSE
-
-
-def _compare_durations(old: OutageDuration, new: OutageDuration) -> int:
-    """Compare two rounded durations: by how they end if either lasts, and then by their length."""
-    both_are_brief = old.is_brief and new.is_brief
-    if old.ends != new.ends and not both_are_brief:
-        return _compare(old.ends, new.ends)
-    return _compare_amounts(old.seconds, new.seconds, NOTABLE_S)
-
-
-def _compare_amounts(old: float, new: float, margin: Margin) -> int:
-    """Compare two amounts of a harm; a difference within the margin is no change."""
-    if judge_trials(old, new, margin) == "small":
-        return UNCHANGED
-    return _compare(old, new)
-
-
-def _compare(old: float, new: float) -> int:
-    """Compare two values, of which the greater is worse."""
-    if new == old:
-        return UNCHANGED
-    return WORSE if new > old else BETTER
+    return judge_trials(old, new, margin) == "worse"

@@ -19,12 +19,10 @@ from sengu.experiments.assessment.findings.weaknesses import (
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds, list_failovers
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.fault_result import FATAL, MANY_TRIALS, NEW_SHARE, Harm
 from sengu.experiments.outcomes.placements import INITIAL, Placement, reached_placements
 from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.outcomes.trial_summary import FATAL, NEW_SHARE, Harm, TrialSummary
-
-MANY_TRIALS: Final = 100
-"""Heuristic: these show an outcome of 4 % in 98 % of the samples."""
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 
 _MAX_GROWTH: Final = 13
 """Heuristic: a fault gets at most this many times the table's trials, so few trials stay few."""

@@ -5,6 +5,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.clauses import explain_slow_failover, hosts_of_masters
 from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.outcomes.fault_row import (
     SLOW,
     SOME_TIME,
@@ -14,7 +15,7 @@ from sengu.experiments.outcomes.fault_row import (
 )
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import (
     FAILOVER_TRIALS,

@@ -8,8 +8,9 @@ from sengu.experiments.assessment.findings.finding_wording import name_together
 from sengu.experiments.outcomes.clauses import build_clause, build_label, list_stores_by_master
 from sengu.experiments.outcomes.consequences import LONG_S, Consequences
 from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.results.margins import MANY_WRITES
@@ -65,9 +66,16 @@ def hits_moved_master(fault: Fault, placement: Placement) -> bool:
     return set(placement.moves.values()) == {fault.host}
 
 
-def describe_trials(trials: TrialSummary, *, names_store: bool = True) -> str:
-    """Describe the usual outcome, and then each worse one: ``26 s; down in 1 of 30 trials``."""
-    usual = ", ".join([_describe_usual(trials, names_store), *_list_passing_harms(trials)])
+def describe_trials(
+    trials: TrialSummary, *, names_store: bool = True, shows_wait: bool = False
+) -> str:
+    """Describe the usual outcome, and then each worse one: ``26 s; down in 1 of 30 trials``.
+
+    ``shows_wait``: a short outage is stated even beside a lasting harm, because it was judged.
+    """
+    is_hidden = trials.often_recovers and not trials.has_wait
+    wait = [format_wait(trials.wait_s)] if shows_wait and is_hidden else []
+    usual = ", ".join([*wait, _describe_usual(trials, names_store), *_list_passing_harms(trials)])
     return "; ".join([usual, *_list_rarer_harms(trials, names_store)])
 
 
@@ -86,21 +94,14 @@ def format_wait(wait_s: float) -> str:
     return format_seconds(round(wait_s)) if round(wait_s) else NO_OUTAGE
 
 
-def has_wait(trials: TrialSummary) -> bool:
-    """Return whether the usual outcome begins with the length of an outage."""
-    if trials.is_usual(Harm.DOWN):
-        return False
-    return trials.outcome.mode.is_loss or trials.wait_s > SLOW_S or not trials.is_usually_fatal
-
-
-def describe_usual_wait(trials: TrialSummary) -> str:
+def describe_usual_wait(trials: FaultResult) -> str:
     """Describe the usual outage; a long one has its share, as in ``16 min for a third``."""
     wait = format_wait(trials.wait_s)
     share = name_share(trials.waiting_share)
     return f"{wait} for {share}" if share else wait
 
 
-def name_harm(trials: TrialSummary, harm: Harm, *, is_short: bool = False) -> str:
+def name_harm(trials: FaultResult, harm: Harm, *, is_short: bool = False) -> str:
     """Name a harm in a few words, an outage of only some users with their share."""
     return name_outage(trials.down_share, is_short=is_short) if harm is Harm.DOWN else harm.value
 
@@ -126,7 +127,7 @@ def _describe_usual(trials: TrialSummary, names_store: bool) -> str:
         harms.sort(key=trials.share_of, reverse=True)
 
     phrases = [_describe_harm(trials, harm, names_store) for harm in harms]
-    if has_wait(trials):
+    if trials.has_wait:
         phrases.insert(0, describe_usual_wait(trials))
 
     # A master that is lost is a second one only when it runs again.
@@ -148,7 +149,7 @@ def _list_rarer_harms(trials: TrialSummary, names_store: bool) -> Iterator[str]:
     """Yield the harms of a minority of the trials, the most severe first."""
     # Slow trials matter only beside a short wait, which they would contradict.
     # A few of them add nothing to as many fatal ones.
-    has_short_wait = has_wait(trials) and trials.wait_s <= SLOW_S
+    has_short_wait = trials.has_wait and trials.wait_s <= SLOW_S
     rarer = [harm for harm in trials.harms if not trials.is_usual(harm)]
     for harm in rarer:
         is_minor = len(rarer) > 1 and not trials.is_notable(harm)

@@ -1,6 +1,6 @@
 """`Assessment`: the errors, the annual estimate, the findings and the plan of one design."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -40,9 +40,11 @@ lazy from sengu.experiments.commands.base.studies import build_execution
 lazy from sengu.experiments.commands.faults.answer import Faults
 lazy from sengu.experiments.commands.faults.search.preview import Preview
 lazy from sengu.experiments.commands.run.answer import Results
+lazy from sengu.experiments.commands.run.figure_options import read_edits
+lazy from sengu.experiments.commands.run.scorecard_edits import draw_scorecard
 lazy from sengu.experiments.estimate.result import StudyResult
 lazy from sengu.experiments.figures.picture import Picture, make_target, to_picture
-lazy from sengu.experiments.figures.scorecard import plot_scorecard
+lazy from sengu.experiments.scorecard.building import ScorecardBuilder
 lazy from sengu.experiments.scorecard.scorecard import Scorecard
 
 
@@ -131,13 +133,20 @@ class Assessment(Answer):
 
         Its annual figures are those of `sengu.run`, where the screen has a quick estimate.
         """
+        builder, _ = self._compared
+        return builder.scorecard
+
+    @cached_property
+    def _compared(self) -> tuple[ScorecardBuilder, StudyResult]:
+        """The builder of the `scorecard`, and the study that it shows."""
         result = self.estimate._stored
         if self.plan.steps:
             execution = build_execution(self.request.workers)
             evaluators = {self.profile.name: self.evaluator}
             with share_workers():
                 result = compare_steps(self.design.name, self.plan, evaluators, execution)
-        return score_steps(self.plan, result, Results(result, slo=self.request.slo).slo_results)
+        slo = Results(result, slo=self.request.slo).slo_results
+        return score_steps(self.plan, result, slo), result
 
     @property
     def frame(self) -> pd.DataFrame:
@@ -150,13 +159,17 @@ class Assessment(Answer):
         *,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
+        rows: str | Sequence[str] | None = None,
+        labels: Mapping[Any, str] | None = None,
+        intervals: bool = False,
         title: str = "",
         subtitle: str | None = None,
         footnote: str | None = None,
     ) -> Picture:
         """Draw the `scorecard`. The arguments are those of :meth:`sengu.Results.figure`."""
         target = make_target(ax, size, subtitle, footnote, title)
-        axes = plot_scorecard(self.scorecard, target.axes(), grow=target.is_resizable)
+        edits = read_edits(rows, labels, intervals)
+        axes = draw_scorecard(*self._compared, edits, target)
         return to_picture(axes, self.scorecard.headline)
 
     @property

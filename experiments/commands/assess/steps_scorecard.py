@@ -21,7 +21,6 @@ from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, Metric
 from sengu.experiments.results.summary import Point
 from sengu.experiments.scorecard.building import ScorecardBuilder
-from sengu.experiments.scorecard.scorecard import Scorecard
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import DEFAULT_YEARS, Study, StudyPoint
@@ -89,9 +88,9 @@ def compare_steps(
 
 def score_steps(
     plan: AdvicePlan, result: StudyResult, slo: Sequence[Promise], asked: Sequence[Metric] = ()
-) -> Scorecard:
-    """Return the scorecard of `compare_steps`, or of today's study if there is no step."""
+) -> ScorecardBuilder:
+    """Return the builder of the scorecard of `compare_steps`, or of a study without steps."""
     builder = ScorecardBuilder.of(result, SweptPoints.of(result), asked, slo)
     if plan.steps:
         builder = replace(builder, proposal=f"Make {pluralise(len(plan.steps), 'change')}")
-    return builder.scorecard
+    return builder

@@ -1,17 +1,34 @@
-"""Try the single faults of a study's designs, for the scorecard of a sweep or a comparison."""
+"""Try the single faults of some designs, for their outcome table and their scorecard."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import cached_property
 from typing import Self
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.differences.variants import BASELINE
+from sengu.experiments.assessment.table.cases import ComparedCase, complete_case
+from sengu.experiments.assessment.table.compared import (
+    complete_trials,
+    list_fatal_hosts,
+    read_case,
+    screen_faults,
+)
+from sengu.experiments.assessment.table.rows import Case
+from sengu.experiments.assessment.table.trials import DesignTrials, complete_rows, list_rows
+from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.display.progress import show_phase
-from sengu.experiments.estimate.fault_trials import FaultTrials
-from sengu.experiments.scorecard.trials import complete_trials, screen_faults
+from sengu.experiments.estimate.fault_trials import ComparedFault, FaultTrials
+from sengu.experiments.outcomes.clauses import hosts_of_masters
+from sengu.experiments.outcomes.failure_modes import parse_failure_mode
+from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.outcomes import FaultCase
+from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.spec.resolved import resolved_tree
 from sengu.experiments.study.plan import Study
+from sengu.experiments.text.outcomes.outcome_table import OutcomeTable, build_table, select_rows
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -53,19 +70,87 @@ def try_faults(
     if any(point.design.scripts for point in study.points):
         return FaultTrials()
 
-    reference = max(study.points, key=lambda point: len(current.items() & point.values.items()))
-    keys = {point.design_name: hash_design(point.design) for point in (reference, *study.points)}
-    distinct = {keys[point.design_name]: point.design for point in (reference, *study.points)}
+    with _open_evaluators(study, current, workers) as by_name:
+        evaluators = list(dict.fromkeys(by_name.values()))
+        has_rows = with_rows and len(evaluators) > 1
+        screened = screen_faults(evaluators, only_losses=not has_rows)
+
+        tried = dict(zip(evaluators, screened, strict=True))
+        columns = {name: tried[evaluator] for name, evaluator in by_name.items()}
+        return complete_trials(columns, with_rows=has_rows)
+
+
+def tabulate_outcomes(
+    columns: Mapping[str, DesignTrials], examples: Collection[Case] = ()
+) -> OutcomeTable:
+    """Return the outcome table, once its rows have enough trials; ``examples`` get a row."""
+    designs = list(columns.values())
+    rows = list_rows(designs, examples)
+    selected = complete_rows(select_rows(rows, designs, examples), designs)
+    return build_table(columns, rows, selected)
+
+
+def compare_faults(columns: Mapping[str, DesignTrials]) -> FaultTrials:
+    """Return the trials of a scorecard, for designs that have their whole tables of faults."""
+    tabulate_outcomes(columns)  # Its rows get further trials, which the cells must include.
+    return complete_trials(columns)
+
+
+def find_fatal_hosts(design: DesignSpec, seed: int, workers: int) -> tuple[str, ...] | None:
+    """Return the hosts whose death leaves the users of a design down; None if it has a script."""
+    if design.scripts:
+        return None
 
     with worker_map(workers) as map_over, show_phase("single faults"):
-        evaluators = [
-            FixEvaluator(
+        evaluator = FixEvaluator(_ResolvedDesign(design), map_over, seed=seed)
+        (trials,) = screen_faults([evaluator], only_losses=True)
+        doubtful = [*list_fatal_hosts(trials), *hosts_of_masters(design)]
+        trials.extend([(lose_host(host), INITIAL) for host in doubtful], many=False)
+        return tuple(list_fatal_hosts(trials))
+
+
+def try_named_fault(study: Study, text: str) -> ComparedFault:
+    """Try a fault in the syntax of ``inject`` in each design; raises ValueError if none has it."""
+    with _open_evaluators(study, current={}, workers=1) as by_name:
+        tried = {}
+        faults: list[Fault | None] = []
+        errors = []
+        for evaluator in dict.fromkeys(by_name.values()):
+            cases = []
+            try:
+                mode = parse_failure_mode(evaluator.design.spec, text)
+            except ValueError as error:
+                errors.append(error)
+            else:
+                cases = [*map(FaultCase, evaluator.trials.replay(BASELINE, [mode]).values())]
+
+            faults.append(mode.fault if cases else None)
+            survival = Survival(evaluator.design.spec, cases=tuple(cases))
+            tried[evaluator] = DesignTrials(evaluator, survival)
+        if not any(faults):
+            raise errors[0]
+
+        case = ComparedCase(next(filter(None, faults)), tuple(faults))
+        complete_case(case, list(tried.values()))
+
+        clause = " ".join(text.split()[2:])
+        columns = {name: tried[evaluator] for name, evaluator in by_name.items()}
+        return read_case(case, columns, is_attended=not clause)._replace(clause=clause)
+
+
+@contextmanager
+def _open_evaluators(
+    study: Study, current: Mapping[str, str], workers: int
+) -> Iterator[dict[str, FixEvaluator]]:
+    """Provide an evaluator for each design, the reference first. Equal designs share one."""
+    reference = max(study.points, key=lambda point: len(current.items() & point.values.items()))
+    designs = {point.design_name: point.design for point in (reference, *study.points)}
+
+    with worker_map(workers) as map_over, show_phase("single faults"):
+        evaluators = {
+            hash_design(spec): FixEvaluator(
                 _ResolvedDesign(spec), map_over, seed=study.seed, profile=reference.profile
             )
-            for spec in distinct.values()
-        ]
-        has_rows = with_rows and len(distinct) > 1
-        tried = dict(
-            zip(distinct, screen_faults(evaluators, only_losses=not has_rows), strict=True)
-        )
-        return complete_trials({name: tried[key] for name, key in keys.items()}, with_rows=has_rows)
+            for spec in reversed(designs.values())
+        }
+        yield {name: evaluators[hash_design(spec)] for name, spec in designs.items()}

@@ -17,6 +17,7 @@ from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.assessment.findings.ranking import rank_findings
 from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
+from sengu.experiments.assessment.table.cells import OutcomeCell
 from sengu.experiments.assessment.verdict.outcome_wording import describe_placement
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.display.stages import ProgressDisplay
@@ -35,7 +36,6 @@ from sengu.experiments.results.formatting import Formatter, format_seconds, shor
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.text.outcomes.fault_table import select_harmful
-from sengu.experiments.text.outcomes.outcome_cell import OutcomeCell
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.api.designs import Design
 

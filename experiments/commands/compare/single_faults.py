@@ -5,16 +5,15 @@ from collections.abc import Sequence
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.assess import assess_faults
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.table.trials import DesignTrials
+from sengu.experiments.commands.base.fault_trials import compare_faults, tabulate_outcomes
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.display.progress import show_phase
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.fault_trials import FaultTrials
-from sengu.experiments.scorecard.trials import compare_faults
 from sengu.experiments.study.plan import Study
 from sengu.experiments.text.outcomes.comparison import list_differing_lines, warn_of_threshold
-from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
-from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
 from sengu.experiments.workers.worker_map import worker_map
 lazy from sengu.experiments.commands.compare.contrast import FaultContrast
 lazy from sengu.experiments.study.execution import Execution

@@ -43,7 +43,7 @@ class Limit(NamedTuple):
         cases_by_harm = defaultdict[str, list[FaultCase]](list)
         for change in changes:
             harm = change.exceeds(self.outage_s)
-            if harm and change.now and change.now.mode.fault.kind not in self.exempt:
+            if harm and change.now and change.kind not in self.exempt:
                 cases_by_harm[harm].append(FaultCase(change.now, change.placement))
         return self._explain(cases_by_harm)
 

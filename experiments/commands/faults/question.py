@@ -144,7 +144,8 @@ def faults(
         against: the design before a change. Show only what is better or worse now.
         max_down: exit with code 1 if an outage is longer than this, or needs an operator. With
             ``--against``, only faults that got worse count, and a longer split brain or 1,000 more
-            lost writes also fail the check.
+            lost writes also fail the check. So does a failover that a restart of its manager now
+            disarms.
         pairs: inject a second fault while a host, a site or a link is down.
         lasts: the time to repair each fault.
         trials: the number of trials per fault; by default 8, or 2 with ``--pairs``.

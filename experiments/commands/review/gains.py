@@ -9,11 +9,10 @@ from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
-from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
-from sengu.experiments.scorecard.annual_rows import write_level
+from sengu.experiments.scorecard.annual_rows import fit_unit, write_level
 lazy from sengu.experiments.advice.plan import AdvicePlan
 
 MAX_ESTIMATES: Final = 3
@@ -69,8 +68,7 @@ def list_annual_changes(
 
 def _format_times(metric: Metric, effect: AnnualEffect, today: YearlyTotal) -> tuple[str, str]:
     """Write two values as the scorecard does."""
-    amounts = AmountFormat.fit(metric, [float(today.estimate(metric) or 0.0)])
-    amounts = amounts._replace(has_one_unit=True)
+    amounts = fit_unit(metric, [float(today.estimate(metric) or 0.0)])._replace(has_one_unit=False)
     before, after = (write_level(year.estimate(metric), amounts) for year in effect)
     return before, after
 

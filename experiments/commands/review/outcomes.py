@@ -4,7 +4,8 @@ from collections.abc import Iterator
 from itertools import zip_longest
 from typing import NamedTuple
 
-from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
 lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 lazy from sengu.experiments.text.outcomes.outcome_table import OutcomeTable

@@ -14,6 +14,8 @@ from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.api.designs import Design, get_display_title, list_titles
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
+from sengu.experiments.assessment.table.rows import list_example_cases
+from sengu.experiments.assessment.table.trials import DesignTrials
 from sengu.experiments.commands.assess.assessment import Assessment
 from sengu.experiments.commands.assess.computation import (
     advise_in_full,
@@ -23,6 +25,8 @@ from sengu.experiments.commands.assess.computation import (
 )
 from sengu.experiments.commands.assess.request import AssessmentRequest
 from sengu.experiments.commands.assess.steps_scorecard import compare_steps, score_steps
+from sengu.experiments.commands.base.before_after import BeforeAfter
+from sengu.experiments.commands.base.fault_trials import compare_faults, tabulate_outcomes
 from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.review.gains import select_milestones
@@ -44,7 +48,6 @@ from sengu.experiments.results.metrics import WEIGHTED_HARM, WORST_YEAR
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.scorecard.building import ScorecardBuilder
 from sengu.experiments.scorecard.scorecard import Scorecard
-from sengu.experiments.scorecard.trials import compare_faults
 from sengu.experiments.simulation.maps import MapInOrder, map_nested
 from sengu.experiments.simulation.trials.trial import TrialConfig
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
@@ -52,9 +55,8 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import DEFAULT_YEARS
-from sengu.experiments.text.advice.before_after import BeforeAfter, Outlook
-from sengu.experiments.text.outcomes.outcome_rows import DesignTrials, list_example_cases
-from sengu.experiments.text.outcomes.outcome_table import OutcomeTable, tabulate_outcomes
+from sengu.experiments.text.advice.before_after import Outlook
+from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import parse_duration, to_seconds
@@ -176,7 +178,9 @@ def run_review(
         scorecard = builder.scorecard
         conclusion = builder.conclusion
     else:
-        scorecard = score_steps(AdvicePlan(), compared, results.slo_results, _SHEET_METRICS)
+        scorecard = score_steps(
+            AdvicePlan(), compared, results.slo_results, _SHEET_METRICS
+        ).scorecard
 
     subject = _choose_subject(annual, conclusion)
     first_profile = plan.study.points[0].profile_name
@@ -242,7 +246,7 @@ def _score_changes(review: Review, execution: Execution) -> Review:
     verdicts = Results(compared, slo=review.plan.slo).slo_results
     changed = [verdict for verdict in verdicts if verdict.design != review.subject]
     slo = [*review.results.slo_results, *changed]
-    scorecard = score_steps(subject.plan, compared, slo, _SHEET_METRICS)
+    scorecard = score_steps(subject.plan, compared, slo, _SHEET_METRICS).scorecard
     return replace(review, compared=compared, scorecard=scorecard)
 
 

@@ -41,6 +41,8 @@ def _list_costs(review: Review, profile: str) -> Iterator[GridCell]:
 
 def list_notes(review: Review) -> Iterator[str]:
     """Yield the sentences below the table: how to read it, what it rests on, and what it omits."""
+    yield from (f"{note}." for note in review.scorecard.notes)
+    yield "In brackets: 95 % CI."
     yield from review.scorecard.legend
     if review.plan.slo:
         yield describe_slo_target(review.plan.slo)

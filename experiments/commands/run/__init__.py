@@ -14,6 +14,7 @@ promises.py         SLO compliance; site_losses.py: the losses of a site that br
 data_frames.py      tables with plain NumPy types
 figures.py          the kinds of figure, by name
 figure_options.py   which options each kind takes
+scorecard_edits.py  a scorecard with the user's rows and labels
 breakdown_table.py  each harm by cause, stage or fault, as a data frame
 metric_names.py     the metrics of sweeps and curves, by name
 """

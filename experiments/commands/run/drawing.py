@@ -1,6 +1,7 @@
 """`Results.figure`: read its options, and choose the estimate to draw."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 lazy from matplotlib.axes import Axes
 
@@ -10,7 +11,7 @@ from sengu.experiments.api.arguments import (
     read_choice,
     read_integer,
 )
-from sengu.experiments.commands.run.figure_options import check_options
+from sengu.experiments.commands.run.figure_options import check_options, read_edits
 from sengu.experiments.commands.run.year_tables import IncidentLike, YearTables
 from sengu.experiments.figures.picture import Picture, PlotTarget, make_target
 from sengu.experiments.figures.plot_options import PlotOptions, join_metrics
@@ -38,7 +39,9 @@ class DrawableStudy(YearTables):
         incident: IncidentLike | None = None,
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
-        rows: int | None = None,
+        rows: int | str | Sequence[str] | None = None,
+        labels: Mapping[Any, str] | None = None,
+        intervals: bool = False,
         title: str = "",
         xlabel: str = "",
         ylabel: str | Sequence[str] = (),
@@ -60,7 +63,11 @@ class DrawableStudy(YearTables):
             ax: existing matplotlib axes to draw on, as in seaborn; they are cleared first.
             size: "slide", "document" (160 mm wide, with small text), a size such as "120x80mm",
                 or (width, height) in inches. A figure grows to fit its rows; a slide stays 16:9.
-            rows: for timeline, the maximum number of rows; by default eight.
+            rows: for scorecard, its rows in order: metrics, faults as in :func:`inject`, "needs"
+                and "slo". A fault that was not tried yet is simulated. For timeline, the maximum
+                number of rows; by default eight.
+            labels: for scorecard, a new text for any column or row, by its label or its name.
+            intervals: for scorecard, draw the confidence intervals.
             title, xlabel, ylabel: replace the generated texts. ylabel is the heading above a panel;
                 it may list one for each.
             note: for curve, a remark below the title.
@@ -74,13 +81,15 @@ class DrawableStudy(YearTables):
         """
         # None selects the generated legend, and no labels remove it.
         legend_labels = None if legend is True else _as_labels(legend or ())
+        is_count = kind in ("timeline", "names") or isinstance(rows, int)
         options = PlotOptions(
             designs=tuple(as_list(designs)),
             profile=profile,
             by=by,
             metric=join_metrics(metric),
             incident=None if incident is None else self._resolve_incident_id(incident),
-            rows=None if rows is None else read_integer("rows", rows, 1, 1000),
+            rows=read_integer("rows", rows, 1, 1000) if is_count and rows is not None else None,
+            edits=read_edits(None if is_count else rows, labels, intervals),
             title=title,
             x_label=xlabel,
             y_labels=tuple(as_list(ylabel)),

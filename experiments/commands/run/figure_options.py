@@ -3,9 +3,9 @@
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.experiments.api.arguments import ArgumentError, read_choice
+from sengu.experiments.api.arguments import ArgumentError, as_list, read_choice
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
-from sengu.experiments.figures.plot_options import PlotOptions
+from sengu.experiments.figures.plot_options import PlotOptions, ScorecardEdits
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import to_word
@@ -53,3 +53,16 @@ def check_options(kinds: Mapping[str, FigureKind], name: str, options: PlotOptio
 
         if takers and (choices := kind.options[option].choices):
             read_choice(option, to_word(str(value)), choices)
+
+
+def read_edits(rows: object, labels: object, intervals: bool) -> ScorecardEdits:
+    """Check the arguments of a scorecard's figure that have these names; raises ArgumentError."""
+    names = [] if rows is None else as_list(rows)
+    if rows is not None and not (names and all(isinstance(name, str) for name in names)):
+        raise ArgumentError("rows", "expected metrics and faults, such as ['downtime', 'down a']")
+    if not isinstance(labels, Mapping | None):
+        raise ArgumentError("labels", "expected a dict from the present labels to the new ones")
+
+    distinct = dict.fromkeys(" ".join(str(name).split()) for name in names)
+    texts = {str(key): str(text) for key, text in (labels or {}).items()}
+    return ScorecardEdits(tuple(distinct), texts, intervals)

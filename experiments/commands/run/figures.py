@@ -21,7 +21,6 @@ from sengu.experiments.estimate.analysis.loads import measure_balances
 from sengu.experiments.estimate.analysis.paired_comparison import Ranking
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
-from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.estimate.analysis.sweep.labels import collect_values
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -34,7 +33,8 @@ from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.cause_names import PartNames, name_causes, name_faults
 from sengu.experiments.figures.errors import NoRoom
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
-from sengu.experiments.figures.plot_options import PlotOptions
+from sengu.experiments.figures.plot_options import UNEDITED, PlotOptions
+from sengu.experiments.figures.plotted_sweep import PlottedSweep
 from sengu.experiments.figures.point_names import NamedPoint, explain_signs
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.phrases import join_words
@@ -61,6 +61,7 @@ from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.text.estimates.comparison_table import confidence_levels
 from sengu.experiments.text.parameter_names import name_swept
 lazy from sengu.experiments.commands.base.fault_trials import try_faults
+lazy from sengu.experiments.commands.run.scorecard_edits import draw_scorecard
 lazy from sengu.experiments.estimate.analysis.breakdown import split_metric
 lazy from sengu.experiments.estimate.analysis.one_at_a_time import effects_to_frame, load_effects
 lazy from sengu.experiments.estimate.analysis.verdict import verdicts
@@ -80,7 +81,6 @@ lazy from sengu.experiments.figures.load import plot_loads
 lazy from sengu.experiments.figures.nines import plot_nines, require_panels
 lazy from sengu.experiments.figures.paired import plot_paired
 lazy from sengu.experiments.figures.pareto import plot_pareto
-lazy from sengu.experiments.figures.scorecard import plot_scorecard
 lazy from sengu.experiments.figures.stored_study import count_hosts
 lazy from sengu.experiments.figures.tornado import plot_tornado
 lazy from sengu.experiments.figures.waterfall import By, plot_waterfall
@@ -142,6 +142,8 @@ def choose_default_figure(result: StudyResult, options: PlotOptions) -> tuple[st
 
     That is the scorecard, unless it has too many columns, or an option asks for panels.
     """
+    if options.edits != UNEDITED:
+        return "scorecard", options
     if len(result.document["points"]) == 1 and not result.swept_values:
         return "ccdf", options
 
@@ -169,10 +171,16 @@ def choose_default_figure(result: StudyResult, options: PlotOptions) -> tuple[st
 
 
 def _draw_scorecard(study: StoredStudy, target: PlotTarget) -> Axes:
+    if study.choice.rows is not None:
+        raise ArgumentError(
+            "rows", "a scorecard takes the names of metrics and faults, not a number"
+        )
+
+    study = _measure_missing(study, set(study.choice.edits.rows))
     points = _select_finished(study)
     asked = [find_swept_metric(name) for name in study.result.context.metrics]
     builder = ScorecardBuilder.of(study.result, points, asked, study.choice.slo)
-    return plot_scorecard(builder.scorecard, target.axes(), grow=target.is_resizable)
+    return draw_scorecard(builder, study.result, study.choice.edits, target)
 
 
 def _draw_nines(study: StoredStudy, target: PlotTarget) -> Axes:
@@ -352,7 +360,7 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
     if not metrics and not choice.y_labels:  # The user's headings are those of the usual panels.
         metrics = _choose_varying(Alternatives(study, sweep), limit=2)
     shown = Alternatives(study, sweep, metrics)
-    record = shown.record or judge_sweep(sweep, shown.metrics)
+    plotted = PlottedSweep(sweep)
 
     names = name_swept(study.document, parameters)
     text = CurveText(
@@ -366,17 +374,16 @@ def _draw_curve(study: StoredStudy, target: PlotTarget) -> Axes:
         zero="0" if choice.y_labels else NONE_SEEN,  # The labels may not be English.
     )
     try:
-        return plot_curve(record, target.axes(), shown.metrics, x_parameter, text)
+        return plot_curve(plotted, target.axes(), shown.metrics, x_parameter, text)
     except NoRoom:
-        rows = name_as_rows(record, shown.named, x_parameter, text)
+        rows = name_as_rows(plotted, shown.named, x_parameter, text)
         captions = target.captions._replace(x_label="")
         return _draw_bars(shown, rows, replace(target, captions=captions))
 
 
 def _choose_varying(shown: Alternatives, limit: int) -> list[Metric]:
     """Return the default panels of a sweep that differ most."""
-    record = shown.record or judge_sweep(shown.points)
-    return record.select_varying(shown.metrics, limit)
+    return PlottedSweep(shown.points).select_varying(shown.metrics, limit)
 
 
 def _name_curve_metrics(study: StoredStudy) -> list[str]:
@@ -462,7 +469,7 @@ def _draw_heat(study: StoredStudy, target: PlotTarget) -> Axes:
     (metric,) = asked or _choose_varying(Alternatives(study, points), limit=1)
     shown = Alternatives(study, points, [metric])
     return plot_heat(
-        shown.record or judge_sweep(shown.points, [metric]),
+        PlottedSweep(points),
         target.axes(),
         metric,
         title=shown.title,
@@ -618,6 +625,11 @@ KINDS: Final[Mapping[str, FigureKind]] = {
     "scorecard": FigureKind(
         "what each design or value changes in one incident and in an average year",
         _draw_scorecard,
+        {
+            "rows": FigureOption("the metrics and faults to show, in order; only in Python"),
+            "labels": FigureOption("a new text for any column or row; only in Python"),
+            "intervals": FigureOption("draw the confidence intervals; only in Python"),
+        },
         lacks={"xlabel": "has no axis to label", "ylabel": "has no axis to label"},
     ),
     "nines": FigureKind(

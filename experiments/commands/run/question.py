@@ -134,7 +134,7 @@ def compare(
 ) -> Comparison:
     """Compare designs by fault tolerance and annual downtime.
 
-    A scorecard shows the single faults that distinguish the designs, and an average year of each.
+    A scorecard shows an incident and an average year of each design, and the faults that differ.
     All designs meet the same faults (common random numbers). Pass several profiles to see whether
     the ranking depends on the profile.
 

@@ -10,6 +10,7 @@ from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, caption_design
 from sengu.experiments.commands.base.current_values import find_current
+from sengu.experiments.commands.base.fault_trials import find_fatal_hosts
 from sengu.experiments.commands.base.planning import (
     StudyRequest,
     build_swept_study,
@@ -53,6 +54,8 @@ from sengu.experiments.figures.plot_options import join_metrics
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.scorecard.table import format_grid
+from sengu.experiments.spec.catalogue import split_overrides
+from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
@@ -104,12 +107,15 @@ def run_sweep(
 
     first_point = study.points[0]
     designs_differ = any(point.design != first_point.design for point in study.points)
+    omitted, _ = split_overrides([f"{path}=" for path in paths if path not in current_by_path])
+    omits_today = designs_differ and bool(omitted)
     context = StudyContext(
         long_split_brain_s=request.long_split_brain_s,
         current=current_by_name,
         metrics=tuple(requested.word for requested in metrics),
         needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
         needs_loads=study.estimator == "annual" and _needs_loads(study, metrics),
+        fatal_today=_try_today(design, request, execution) if omits_today else None,
         base=design.name,
         paths=tuple(paths),
         caption=caption_design(design, request.settings),
@@ -120,6 +126,16 @@ def run_sweep(
         notes.add(warning)
     site_losses = [*describe_site_losses(slo, study, execution)]
     return Sweep(result, notes, slo, site_losses, profile_notes=profile_notes)
+
+
+def _try_today(design: Design, request: StudyRequest, execution: Execution) -> Sequence[str] | None:
+    """Return the hosts whose death is fatal without the swept values; None if that is unknown."""
+    settings, _ = split_overrides(request.settings)
+    try:
+        today = Design.of(design, settings)
+    except SpecError:
+        return None  # The settings are valid only together with a swept value.
+    return find_fatal_hosts(today.spec, request.seed, execution.workers)
 
 
 def _read_metrics(argument: str | None) -> list[Metric]:

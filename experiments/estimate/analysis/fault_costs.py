@@ -7,19 +7,23 @@ from typing import Any, NamedTuple
 lazy import pandas as pd
 
 from sengu.experiments.results.aftermath import IS_LATE, iter_attributed_points
-from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, HARM, Metric
+from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME, HARM, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.statistics.interval import Interval
 lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 lazy from sengu.experiments.results.summary import DesignSummary, Point
 
 
 class FaultCost(NamedTuple):
-    """The frequency of a fault, and each harm that it causes a year, in the metric's unit."""
+    """The frequency of a fault, and each harm that it causes a year, in the metric's unit.
+
+    Only the annual model counts its ``long_split_brains`` a year.
+    """
 
     cause: str
     target: str
     times_per_year: float
     harms: Mapping[Metric, Interval]
+    long_split_brains: float = 0.0
 
     @property
     def name(self) -> str:
@@ -34,7 +38,8 @@ def list_fault_costs(year: YearlyTotal) -> list[FaultCost]:
         alone = year.restrict_to([fault])
         harms = {metric: alone.interval_of(metric).scaled(1 / metric.scale) for metric in HARM}
         source = fault.source
-        costs.append(FaultCost(source.cause, source.target, source.per_year, harms))
+        long = fault.mean_of(SPLIT_BRAIN_RISK)
+        costs.append(FaultCost(source.cause, source.target, source.per_year, harms, long))
     return costs
 
 

@@ -5,4 +5,5 @@ judging.py             the choice under each profile or rate, and whether it hol
 steps.py               the differences of each option from the reference
 cautions.py            the reasons not to rely on the choice
 difference_sources.py  the fault from which a gain or a cost comes
+items.py               the faults behind the differences of a total
 """

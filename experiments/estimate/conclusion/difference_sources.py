@@ -30,7 +30,7 @@ def explain_difference(
         return None
 
     better, worse = (step.start, step.end) if change.is_rise else (step.end, step.start)
-    costs = points.estimates.list_fault_costs()
+    costs = points.fault_costs
     excess = defaultdict[str, defaultdict[str, float]](lambda: defaultdict(float))
     for sign, option in ((-1, better), (1, worse)):
         for fault in costs[option.summary.point]:

@@ -66,7 +66,7 @@ def _compare(
     """Return the options under one condition with their differences, but no leader yet."""
     options = read_options(points, group)
     reference = options[group.index(points.find_reference(group))]
-    advice = _recommend(points, options, reference, decided)
+    advice = _recommend(points, options, decided)
 
     others = [option for option in options if option is not reference]
     steps = {each.name: build_step(points, advice, reference, each, asked) for each in others}
@@ -83,20 +83,28 @@ def _compare(
 def _recommend(
     points: SweptPoints,
     options: Sequence[ComparedOption],
-    reference: ComparedOption,
     decided: Metric | None,
 ) -> Recommendation | None:
-    """Compare the options that can be chosen; None unless there are several."""
+    """Compare the options that can be chosen; None unless there are several.
 
-    def rank(option: ComparedOption) -> tuple[bool, float, str]:
-        return option is not reference, weigh_summary(option.summary), option.name
-
+    Only a clear gain is a reason to leave today's option. Without that, the least harmful safe
+    option takes its place, so that the order of the values decides nothing.
+    """
     real = [option for option in options if option.summary.runs and not option.is_hypothetical]
-    if len(real) < 2 or points.varies_only_rates:
+    if len(real) < 2 or points.varies_only_rates or points.all_lose_a_failover:
         return None
 
-    candidates = sorted(real, key=rank)[: MAX_CANDIDATES if points.names else None]
-    unsafe = points.list_unsafe([option.name for option in candidates])
+    today = next((option.name for option in real if option.is_current), None)
+    unsafe = points.list_unsafe([option.name for option in real], today)
+    if len(unsafe) == len(real):
+        unsafe = []
+
+    def rank(option: ComparedOption) -> tuple[float, str]:
+        return weigh_summary(option.summary), option.name
+
+    first = min(real, key=lambda each: (each.name != today, each.name in unsafe, rank(each)))
+    others = sorted((option for option in real if option is not first), key=rank)
+    candidates = [first, *others][: MAX_CANDIDATES if points.names else None]
     compared = [option.summary.point for option in candidates]
     return recommend(points.estimates, compared, decided, unsafe=unsafe)
 
@@ -131,12 +139,14 @@ def _choose(points: SweptPoints, choice: Choice, preferred: Sequence[object]) ->
     """Complete a choice; a leader with a ``preferred`` key goes first."""
     if leaders := _list_leaders(choice):
         leader = min(leaders, key=lambda option: option.key not in preferred)
+        rivals = _rank_rivals(points, choice, leader)
         choice = replace(
             choice,
             outcome=_judge_lead(choice, leader),
             leader=leader,
             equals=[option for option in leaders if option is not leader],
-            step=choice.steps.get(leader.name) or _find_nearest_step(choice),
+            step=choice.steps.get(leader.name) or rivals[0],
+            rivals=rivals,
         )
     elif effects := [step for step in choice.steps.values() if step.changes]:
         outcome: Outcome = "too few years" if choice.advice else "effect"
@@ -158,22 +168,32 @@ def _judge_lead(choice: Choice, leader: ComparedOption) -> Outcome:
         return "best"
 
     beats = advice.evidence.has_decisive_advantage
-    for rival in (*advice.contenders, choice.reference.name):
+    for rival in (*advice.contenders, advice.lead.reference):
         has_price = beats(leader.name, rival) or rival in advice.unsafe
         if beats(rival, leader.name) and has_price:
             return "trade-off"
 
     is_tied = advice.is_tie and leader.name in advice.contenders
-    return "tie" if is_tied and leader is choice.reference else "ahead"
+    return "tie" if is_tied and leader.name == advice.lead.reference else "ahead"
 
 
-def _find_nearest_step(choice: Choice) -> OptionStep:
-    """Return the step that best shows what staying with the reference gains and costs."""
+def _rank_rivals(points: SweptPoints, choice: Choice, leader: ComparedOption) -> list[OptionStep]:
+    """Return the step from the leader to each rival; the first best shows what is at stake."""
     advice = choice.advice
     assert advice is not None
 
-    def rank(name: str) -> tuple[bool, ...]:
-        step = choice.steps[name]
+    by_name = {option.name: option for option in choice.options}
+    rivals = [by_name[name] for name in sort_by_harm(advice.evidence, advice.evidence.designs)]
+    steps = [
+        choice.steps[rival.name]
+        if leader is choice.reference
+        else build_step(points, advice, leader, rival, ())
+        for rival in rivals
+        if rival is not leader
+    ]
+
+    def rank(step: OptionStep) -> tuple[bool, ...]:
+        name = step.end.name
         return (
             not any(gain.decides for gain in step.gains),
             not step.is_notable,
@@ -183,5 +203,4 @@ def _find_nearest_step(choice: Choice) -> OptionStep:
             name in advice.unsafe,
         )
 
-    others = sort_by_harm(advice.evidence, advice.evidence.designs[1:])
-    return choice.steps[min(others, key=rank)]
+    return sorted(steps, key=rank)

@@ -168,6 +168,7 @@ class Choice:
         equals: the options that are as good as the leader.
         step: that to the leader; if the reference leads, to its nearest rival. Without a leader,
             the largest effect.
+        rivals: the steps from the leader to the other real options, to the runner-up first.
         advice: the pairwise evidence among the real options, if there are several.
     """
 
@@ -179,6 +180,7 @@ class Choice:
     leader: ComparedOption | None = None
     equals: Sequence[ComparedOption] = ()
     step: OptionStep | None = None
+    rivals: Sequence[OptionStep] = ()
     cautions: Sequence[Caution] = ()
     advice: Recommendation | None = None
 

@@ -1,60 +1,26 @@
-"""The outcome table of a design without and with its recommended steps, and what they leave."""
+"""The records of the outcome table before and after the recommended steps, and of what remains."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 lazy from rich.table import Table
 
-from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.differences.variants import Scenario
-from sengu.experiments.assessment.findings.finding import Finding
-from sengu.experiments.assessment.verdict.loss_frequency import estimate_loss_rate
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
-from sengu.experiments.outcomes.failure_modes import OPERATIONS
+from sengu.experiments.outcomes.comparison import WIDE, Quantity, compare_results
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
-from sengu.experiments.results.margins import SERIOUS_WRITES, judge_trials
-from sengu.experiments.simulation.trials.causes import HarmKind
+from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.placements import Placement
+from sengu.experiments.outcomes.trial_summary import TrialSummary
+from sengu.experiments.results.margins import judge_trials
 from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
-from sengu.experiments.text.outcomes.outcome_rows import (
-    DesignTrials,
-    Row,
-    complete_rows,
-    list_example_cases,
-    list_rows,
-    reread_rows,
-)
-from sengu.experiments.text.outcomes.outcome_summary import summarise_outcomes
-from sengu.experiments.text.outcomes.outcome_table import (
-    CHANGED,
-    NOW,
-    OutcomeTable,
-    tabulate_outcomes,
-)
+from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW, OutcomeTable
 from sengu.models.assembly.design.design import DesignSpec
-lazy from sengu.experiments.advice.effects.residual import RemainingCost
-lazy from sengu.experiments.advice.plan import AdvicePlan
-lazy from sengu.experiments.advice.search.final_check import is_weakness
-lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
-
-MAX_WORSE: Final = 3
-"""Heuristic: the statements on faults that get worse; further faults are only counted."""
 
 MAX_LOSSES: Final = 3
 """Heuristic: the statements on fatal losses; further losses are only counted."""
 
 QUICK: Final = f"{CHANGED} (quick estimate)"
 """The column of the changed design, where it has the annual figures of the search."""
-
-_HARM_KINDS: Final[Mapping[Harm | None, tuple[HarmKind, ...]]] = {
-    Harm.DATA_LOST: ("lost writes",),
-    Harm.DOWN: ("outage",),
-    Harm.TWO_MASTERS: ("split brain",),
-    Harm.SLOW: ("outage",),
-    None: ("outage", "lost writes"),
-}
-"""The harms of a step's cost that each harm of a `FaultEffect` can be."""
 
 
 class FaultEffect(NamedTuple):
@@ -84,8 +50,16 @@ class FaultEffect(NamedTuple):
         """Whether it loses far more writes than before."""
         if self.before is None:
             return False
-        verdict = judge_trials(self.before.writes_lost, self.trials.writes_lost, SERIOUS_WRITES)
+        verdict = judge_trials(self.before.writes_lost, self.trials.writes_lost, WIDE.writes)
         return verdict == "worse"
+
+    @property
+    def has_spread(self) -> bool:
+        """Whether an outage that lasted before now stops a larger share of the users."""
+        if self.before is None or self.harm is not Harm.DOWN:
+            return False
+        was_usual = self.before.is_usual(Harm.DOWN)
+        return was_usual and Quantity.USERS in compare_results(self.before, self.trials).worse
 
     @property
     def endangers_data(self) -> bool:
@@ -113,105 +87,6 @@ class Outlook(NamedTuple):
     other_fatal: Sequence[Fault] = ()
 
 
-class BeforeAfter:
-    """Tabulates a design alone, and later beside its changed form; both tables share trials."""
-
-    def __init__(
-        self, evaluator: FixEvaluator, verdict: DesignVerdict, findings: Sequence[Finding]
-    ) -> None:
-        # The search for changes must give the same steps, whether or not a table came first.
-        self._evaluator = evaluator.fork()
-        self._now = DesignTrials(self._evaluator, verdict.survival)
-        self._examples = list_example_cases(findings)
-
-    def tabulate(self, plan: AdvicePlan | None = None) -> OutcomeTable:
-        """Return the table; it has a second column if the steps of a ``plan`` are examined."""
-        with self._evaluator.reporter.phase("table"):
-            return tabulate_outcomes(self._list_columns(plan), self._examples)
-
-    def tabulate_whole(self, plan: AdvicePlan) -> Outlook:
-        """Return that table as an outlook without statements."""
-        design = plan.residual.survival.design if plan.residual else self._now.design
-        return Outlook(self.tabulate(plan), design)
-
-    def summarise(self, plan: AdvicePlan | None = None) -> Outlook:
-        """Return what the first screen shows of that table. Only that gets further trials."""
-        columns = self._list_columns(plan)
-        designs = list(columns.values())
-        final = designs[-1]
-
-        with self._evaluator.reporter.phase("table"):
-            rows = list_rows(designs, self._examples)
-            complete_rows([row for row in rows if row.gets_worse], designs)
-            fatal_losses = _find_fatal_losses(final)
-            table = summarise_outcomes(columns, rows, self._examples)
-
-            rows = reread_rows(rows, designs)
-            all_worse = [_find_grown_harm(row, final) for row in rows if row.gets_worse]
-            if plan and plan.residual:
-                all_worse = [self._blame_step(effect, plan) for effect in all_worse]
-                all_worse = _add_new_dangers(all_worse, plan.residual.costs)
-            worse = _select_worse(all_worse, final)
-
-            stated = {(effect.fault, effect.harm) for effect in worse}
-            fatal_losses = [each for each in fatal_losses if (each.fault, each.harm) not in stated]
-            if plan and plan.residual:
-                worse = [self._add_frequency(effect, plan) for effect in worse]
-                fatal_losses[:MAX_LOSSES] = [
-                    self._add_frequency(effect, plan) if effect.harm is Harm.DOWN else effect
-                    for effect in fatal_losses[:MAX_LOSSES]
-                ]
-
-        named = {effect.fault for effect in (*worse, *fatal_losses) if effect.harm in FATAL}
-        named.update(_list_fatal_lines(table))
-        others = set(_list_fatal_faults(rows, final.design)) - named
-        return Outlook(
-            table=table,
-            design=final.design,
-            worse=worse,
-            more_worse=len(all_worse) - len(worse),
-            fatal_losses=fatal_losses,
-            other_fatal=sorted(others, key=lambda fault: (-final.rates.per_year(fault), fault)),
-        )
-
-    def _list_columns(self, plan: AdvicePlan | None) -> dict[str, DesignTrials]:
-        columns = {NOW: self._now}
-        if plan and plan.residual:
-            columns[CHANGED] = DesignTrials(self._evaluator, plan.residual.survival, plan.settings)
-        return columns
-
-    def _add_frequency(self, effect: FaultEffect, plan: AdvicePlan) -> FaultEffect:
-        """Add the rate of a loss that is nearly always fatal with the masters as designed."""
-        harm = effect.harm
-        is_certain = harm in FATAL and effect.trials.is_nearly_certain(harm)
-        if not (harm and is_certain and effect.fault.is_loss and effect.placement == INITIAL):
-            return effect
-
-        per_year = estimate_loss_rate(
-            self._evaluator,
-            plan.settings,
-            effect.fault,
-            lambda outcome: TrialSummary(outcome).is_usual(harm),
-            plan.effect.after if plan.effect else None,
-        )
-        return effect._replace(per_year=per_year)
-
-    def _blame_step(self, effect: FaultEffect, plan: AdvicePlan) -> FaultEffect:
-        """Add the step with which a harm appears, or without which its placement is impossible."""
-        costs = plan.residual.costs if plan.residual else ()
-        for cost in costs:
-            is_same_fault = cost.regression.mode.fault == effect.fault
-            if is_same_fault and cost.regression.harm in _HARM_KINDS[effect.harm]:
-                return effect._replace(step=cost.step)
-
-        # Stage 0 is the unchanged design, which blames no step.
-        stages = [(), *(step.settings for step in plan.steps)]
-        for number, settings in enumerate(stages):
-            if self._evaluator.variants.build(Scenario(settings, effect.placement)):
-                return effect._replace(step=number)
-        return effect
-
-
 def format_with_years(table: OutcomeTable, years: Sequence[YearlyTotal]) -> Table:
     """Return a table below the rows of today's year, and of the search's estimate of the steps."""
     if len(years) > 1:
@@ -231,126 +106,3 @@ def group_by_store(effects: Sequence[FaultEffect]) -> list[list[FaultEffect]]:
             key = effect.fault.kind, effect.placement, statement
         groups.setdefault(key, []).append(effect)
     return list(groups.values())
-
-
-def _add_new_dangers(
-    effects: Sequence[FaultEffect], costs: Iterable[RemainingCost]
-) -> list[FaultEffect]:
-    """Add the dangers to the data that the search's final check has left, one for each fault.
-
-    The table can miss them: a fault that trades an outage for lost writes is no worse overall.
-    """
-    by_fault = {effect.fault: effect for effect in effects}
-    for cost in costs:
-        regression = cost.regression
-        if regression.harm == "outage" or not is_weakness(regression):
-            continue
-
-        effect = FaultEffect(
-            trials=TrialSummary(regression.outcome),
-            placement=regression.placement,
-            harm=Harm.TWO_MASTERS if regression.harm == "split brain" else None,
-            before=TrialSummary(regression.before) if regression.before else None,
-            step=cost.step,
-        )
-        known = by_fault.get(effect.fault)
-        if effect.endangers_data and not (known and known.endangers_data):
-            by_fault[effect.fault] = effect
-    return list(by_fault.values())
-
-
-def _select_worse(effects: Sequence[FaultEffect], final: DesignTrials) -> list[FaultEffect]:
-    """Return the effects of `MAX_WORSE` statements, those of faults with a rate first.
-
-    A new danger to the data gets a statement before any outage does.
-    """
-
-    def rank(effect: FaultEffect) -> tuple[object, ...]:
-        return final.rates.covers(effect.fault), _rank(effect, final)
-
-    groups = group_by_store(sorted(effects, key=rank, reverse=True))
-    groups = list(_omit_further_outages(groups))
-    stated = sorted(groups, key=lambda group: not group[0].endangers_data)[:MAX_WORSE]
-    return [*group for group in groups if group in stated]
-
-
-def _omit_further_outages(groups: Iterable[list[FaultEffect]]) -> Iterator[list[FaultEffect]]:
-    """Yield every danger to the data, but only the first outage that each step is blamed for."""
-    steps_with_outage = set()
-    for group in groups:
-        step = group[0].step
-        if group[0].endangers_data or not step:
-            yield group
-        elif step not in steps_with_outage:
-            steps_with_outage.add(step)
-            yield group
-
-
-def _find_grown_harm(row: Row, final: DesignTrials) -> FaultEffect:
-    """Return the gravest way in which the steps make a fault worse."""
-    old, new = row.cells
-    assert new is not None
-
-    effects = []
-    for placement in new.list_worse_placements(old):
-        trials = new.trials[placement]
-        before = old.trials.get(placement, old.initial) if old else None
-        harms = trials.list_grown_harms(before) if before else trials.harms
-        effect = FaultEffect(trials, placement, harm=next(iter(harms), None), before=before)
-        effects.append(effect)
-    return max(effects, key=lambda effect: _rank(effect, final))
-
-
-def _find_fatal_losses(final: DesignTrials) -> list[FaultEffect]:
-    """Return each notable fatal harm of each loss, in the first placement that usually has it."""
-    effects = []
-    for outcome in final.table:
-        fault = outcome.mode.fault
-        if not fault.is_loss or _is_only_site(fault, final.design):
-            continue
-
-        stated = final.read(fault).stated
-        cases = final.complete([(fault, key) for key in stated if stated[key].is_fatal])
-        for harm in FATAL:
-            harmful = [case for case in cases if cases[case].is_notable(harm)]
-            usual = [case for case in harmful if cases[case].is_usual(harm)]
-            for case in (usual or harmful)[:1]:
-                _, placement = case
-                effects.append(FaultEffect(cases[case], placement, harm))
-    return sorted(effects, key=lambda effect: _rank(effect, final), reverse=True)
-
-
-def _rank(effect: FaultEffect, final: DesignTrials) -> tuple[object, ...]:
-    """Return a sort key that is greater for graver effects."""
-    is_fatal = effect.harm in FATAL
-    share = effect.trials.share_of(effect.harm) if effect.harm else 1.0
-    return (
-        is_fatal,
-        effect.harm is not None and effect.trials.is_usual(effect.harm),
-        effect.harm is Harm.DATA_LOST,
-        effect.fault.is_loss,
-        effect.placement == INITIAL,
-        share * final.rates.per_year(effect.fault),
-        share,
-        effect.fault.kind not in OPERATIONS,
-    )
-
-
-def _list_fatal_faults(rows: Sequence[Row], design: DesignSpec) -> Iterator[Fault]:
-    for row in rows:
-        fault, cell = row.faults[-1], row.cells[-1]
-        if fault and cell and cell.is_fatal and not _is_only_site(fault, design):
-            yield fault
-
-
-def _list_fatal_lines(table: OutcomeTable) -> Iterator[Fault]:
-    """Yield the faults whose cell in the last column names a fatal harm."""
-    for line in table.lines:
-        trials = line.trials[-1]
-        if trials and any(map(trials.is_notable, FATAL)):
-            yield trials.outcome.mode.fault
-
-
-def _is_only_site(fault: Fault, design: DesignSpec) -> bool:
-    """Return whether a fault is the loss of a design's only site, which nothing survives."""
-    return fault.is_loss and fault.sort == "site" and len(design.sites) == 1

@@ -14,12 +14,12 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
 from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.outcomes.clauses import build_clause, build_label, label_faults
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.trial_summary import Harm
+from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
-from sengu.experiments.simulation.trials.unserved import name_users
+from sengu.experiments.simulation.trials.unserved import name_share, name_users
 from sengu.experiments.text.advice.before_after import (
     MAX_LOSSES,
     FaultEffect,
@@ -188,6 +188,9 @@ def _describe_harm(effect: FaultEffect, *, names_store: bool = True) -> str:
 
     if harm is Harm.SLOW:
         return f"{name_users(trials.waiting_share)} {adverb}wait over {format_seconds(SLOW_S)}"
+    if effect.before and effect.has_spread:
+        users = "all users" if trials.affects_all_users else name_users(trials.down_share)
+        return f"{users}, not just {name_share(effect.before.down_share)}, are {adverb}down"
     if harm is Harm.DOWN:
         return f"{name_users(trials.down_share)} are {adverb}down"
 

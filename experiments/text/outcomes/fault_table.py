@@ -5,13 +5,14 @@ so these lists add that.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 lazy from rich.table import Table
 
 from sengu.experiments.assessment.differences.changes import FaultChange
 from sengu.experiments.assessment.findings.harm_rules import harms_of
+from sengu.experiments.assessment.table.cells import OutcomeCell
 from sengu.experiments.assessment.verdict.outcome_wording import (
     NOT_APPLICABLE,
     describe_placement,
@@ -20,6 +21,7 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
 )
 from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.outcomes.clauses import affects_only, build_label, label_faults
+from sengu.experiments.outcomes.comparison import HARMS, Quantity
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
@@ -28,7 +30,6 @@ from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
-from sengu.experiments.text.outcomes.outcome_cell import OutcomeCell
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.display.compact_table import Section
 
@@ -86,13 +87,16 @@ def select_harmful(outcomes: Outcomes) -> list[FaultCase]:
     return harmful
 
 
-def describe_outcome(outcome: FaultOutcome) -> str:
-    """Describe a row's usual outcome, its worst trial, and what is left for an operator."""
+def describe_outcome(outcome: FaultOutcome, judged: Collection[Quantity] = ()) -> str:
+    """Describe a row's usual outcome, its worst trial, and what is left for an operator.
+
+    The ``judged`` quantities differ from another design's, and are stated however small they are.
+    """
     trials = TrialSummary(outcome)
     row = fault_row(outcome)
 
-    clauses = [describe_trials(trials)]
-    if extremes := list(_list_extremes(trials)):
+    clauses = [describe_trials(trials, shows_wait=Quantity.WAIT in judged)]
+    if extremes := list(_list_extremes(trials, judged)):
         clauses.append(f"at worst {join_words(extremes)}")
     if row.returns == "by a person":
         clauses.append("needs an operator")
@@ -101,20 +105,31 @@ def describe_outcome(outcome: FaultOutcome) -> str:
     return "; ".join(clauses)
 
 
-def _list_extremes(trials: TrialSummary) -> Iterator[str]:
-    """Yield each harm that ends by itself, if its worst trial is notably worse than the usual."""
+def _list_extremes(trials: TrialSummary, judged: Collection[Quantity]) -> Iterator[str]:
+    """Yield each harm whose worst trial was judged, or is notably worse than the usual one."""
     row = fault_row(trials.outcome)
     is_longer = judge_trials(trials.wait_s, row.worst.seconds, NOTABLE_S) == "worse"
-    if row.worst.is_brief and is_longer:
-        yield row.worst.text
+    is_stated = trials.has_wait or Quantity.WAIT in judged
+    is_judged = Quantity.WORST_OUTAGE in judged
+    if row.worst.is_brief:
+        if row.worst.text and (is_longer or (is_judged and not is_stated)):
+            yield row.worst.text
+    elif is_judged and HARMS.keys().isdisjoint(judged):
+        yield f"down {row.worst.text}{row.share_suffix}"
 
     split = row.two_masters
-    if split.is_brief and judge_trials(trials.split_brain_s, split.seconds, NOTABLE_S) == "worse":
-        yield f"two masters for {split.text}"
+    is_judged = Quantity.WORST_SPLIT_BRAIN in judged and Quantity.TWO_MASTERS not in judged
+    if split.is_brief:
+        is_longer = judge_trials(trials.split_brain_s, split.seconds, NOTABLE_S) == "worse"
+        if split.text and (is_longer or (is_judged and trials.is_usually_fatal)):
+            yield f"two masters for {split.text}"
+    elif is_judged:
+        yield f"two masters {split.text}"
 
     stated_writes = trials.writes_lost if trials.loses_writes else 0.0
     loses_more = judge_trials(stated_writes, row.writes_lost, NOTABLE_WRITES) == "worse"
-    if loses_more and not trials.outcome.erased:
+    is_judged = Quantity.WORST_LOST_WRITES in judged
+    if (loses_more and not trials.outcome.erased) or (is_judged and trials.outcome.erased):
         yield f"{short_number(row.writes_lost)} writes lost"
 
 
@@ -200,6 +215,15 @@ def format_changed(
             assert outcome is not None
             label = _label_cases([FaultCase(outcome, change.placement)], design)
             sides = (change.before, change.now)
-            texts = [describe_outcome(side) if side else NOT_APPLICABLE for side in sides]
-            rows.append([label, *texts])
+            judged = change.difference.quantities
+            old, new = (describe_outcome(s, judged) if s else NOT_APPLICABLE for s in sides)
+            if change.before and change.old_placement != change.placement:
+                old += f" ({_name_case(FaultCase(change.before, change.old_placement), before)})"
+            rows.append([label, old, new])
     return compact_table(["", "before", "now"], *rows, text_columns=None)
+
+
+def _name_case(case: FaultCase, design: DesignSpec) -> str:
+    """Name a row that stands in for a placement which its design cannot have."""
+    label = _label_cases([case], design)
+    return f"when {label}, as designed" if case.placement == INITIAL else f"when {label}"

@@ -6,11 +6,11 @@ A row shows the worst placement of its fault: the usual outcome, and at most one
 from collections.abc import Collection, Container, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from sengu.experiments.assessment.table.rows import Case, Row, TriedFaults
 from sengu.experiments.assessment.verdict.outcome_wording import (
     IN_ORDER_OF_TIME,
     NOT_APPLICABLE,
     describe_usual_wait,
-    has_wait,
     name_harm,
 )
 from sengu.experiments.outcomes.clauses import (
@@ -18,14 +18,15 @@ from sengu.experiments.outcomes.clauses import (
     hosts_of_masters,
     list_stores_by_master,
 )
+from sengu.experiments.outcomes.comparison import are_alike
 from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.fault_result import FATAL, Harm
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import name_share
-from sengu.experiments.text.outcomes.outcome_rows import Case, DesignTrials, Row
 from sengu.experiments.text.outcomes.outcome_table import Line, OutcomeTable, describe_duration
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import format_possessive
@@ -44,13 +45,36 @@ class _Subject(NamedTuple):
     stores: tuple[str, ...] = ()
 
 
+def list_summary_cases(
+    designs: Sequence[TriedFaults], rows: Sequence[Row], examples: Collection[Case]
+) -> Iterator[tuple[int, list[Case]]]:
+    """Yield the cases of each cell of the summary, which need enough trials, with its column."""
+    for subject, row in _choose_subjects(designs[0], rows, examples):
+        for column, (fault, trials) in enumerate(zip(row.faults, designs, strict=True)):
+            if fault:
+                yield column, _list_cases(subject._replace(fault=fault), trials)
+
+
 def summarise_outcomes(
-    columns: Mapping[str, DesignTrials], rows: Sequence[Row], examples: Collection[Case]
+    columns: Mapping[str, TriedFaults], rows: Sequence[Row], examples: Collection[Case]
 ) -> OutcomeTable:
     """Return the death of each store's master and then the ``examples``, out of all ``rows``."""
     designs = list(columns.values())
-    first = designs[0]
+    subjects = _choose_subjects(designs[0], rows, examples)
+    return OutcomeTable(
+        heading=f"Usual outcome of a fault of {describe_duration(designs[0])}",
+        names=tuple(columns),
+        lines=tuple(_build_line(subject, row, designs) for subject, row in subjects),
+        rows=tuple(rows),
+    )
 
+
+# The rows
+
+
+def _choose_subjects(
+    first: TriedFaults, rows: Sequence[Row], examples: Collection[Case]
+) -> list[tuple[_Subject, Row]]:
     # A row that the first design has only by an equivalent fault is about another one elsewhere.
     by_fault = {row.fault: row for row in rows if row.faults[0] == row.fault}
 
@@ -59,20 +83,10 @@ def summarise_outcomes(
         subject = _follow_master(fault, placement, first.design)
         if subject.fault in by_fault and not any(_covers(each, subject) for each in subjects):
             subjects.append(subject)
-
-    lines = [_build_line(each, by_fault[each.fault], designs) for each in subjects[:MAX_LINES]]
-    return OutcomeTable(
-        heading=f"Usual outcome of a fault of {describe_duration(first)}",
-        names=tuple(columns),
-        lines=tuple(lines),
-        rows=tuple(rows),
-    )
+    return [(subject, by_fault[subject.fault]) for subject in subjects[:MAX_LINES]]
 
 
-# The rows
-
-
-def _list_master_deaths(trials: DesignTrials, tried: Container[Fault]) -> list[_Subject]:
+def _list_master_deaths(trials: TriedFaults, tried: Container[Fault]) -> list[_Subject]:
     """Return the loss of each master's host; of many, the worst ones that differ."""
     hosts = [host for host in list_stores_by_master(trials.design) if lose_host(host) in tried]
     deaths = [_follow_master(lose_host(host), INITIAL, trials.design) for host in hosts]
@@ -83,7 +97,7 @@ def _list_master_deaths(trials: DesignTrials, tried: Container[Fault]) -> list[_
 
     distinct: list[_Subject] = []
     for death in deaths:
-        if not any(initial[death].is_like(initial[other]) for other in distinct):
+        if not any(are_alike(initial[death], initial[other]) for other in distinct):
             distinct.append(death)
     return distinct[:MAX_STORES]
 
@@ -114,7 +128,7 @@ def _covers(subject: _Subject, other: _Subject) -> bool:
     return subject.fault == other.fault and {*other.stores} <= {*subject.stores}
 
 
-def _build_line(subject: _Subject, row: Row, designs: Sequence[DesignTrials]) -> Line:
+def _build_line(subject: _Subject, row: Row, designs: Sequence[TriedFaults]) -> Line:
     texts = []
     shown: list[TrialSummary | None] = []
     for fault, trials in zip(row.faults, designs, strict=True):
@@ -123,7 +137,11 @@ def _build_line(subject: _Subject, row: Row, designs: Sequence[DesignTrials]) ->
             shown.append(None)
             continue
 
-        cases = _collect_cases(subject._replace(fault=fault), trials)
+        cases = {
+            placement: TrialSummary(trials.outcomes[own][placement])
+            for own, placement in _list_cases(subject._replace(fault=fault), trials)
+            if placement in trials.outcomes.get(own, ())
+        }
         texts.append(describe_briefly(cases, follows_master=bool(subject.stores)))
         shown.append(max(cases.values(), key=_rank))
 
@@ -131,8 +149,8 @@ def _build_line(subject: _Subject, row: Row, designs: Sequence[DesignTrials]) ->
     return Line(label=label, texts=tuple(texts), rows=(row,), trials=tuple(shown))
 
 
-def _collect_cases(subject: _Subject, trials: DesignTrials) -> dict[Placement, TrialSummary]:
-    """Return enough trials of a row's fault in each placement that matters, the initial first."""
+def _list_cases(subject: _Subject, trials: TriedFaults) -> list[Case]:
+    """Return a row's fault in each placement that matters, the initial first."""
     faults: dict[Placement, Fault] = {}
     for placement in trials.read(subject.fault).stated:
         if placement.moves.keys().isdisjoint(subject.stores):
@@ -142,8 +160,7 @@ def _collect_cases(subject: _Subject, trials: DesignTrials) -> dict[Placement, T
         if placement.store in subject.stores and not placement.others:
             faults[placement] = _move_fault(subject.fault, placement.host)
 
-    cases = [(fault, placement) for placement, fault in faults.items()]
-    return {placement: summary for (_, placement), summary in trials.complete(cases).items()}
+    return [(fault, placement) for placement, fault in faults.items()]
 
 
 def _label(subject: _Subject, design: DesignSpec) -> str:
@@ -248,7 +265,7 @@ def _list_fatal_texts(
         if worst.is_notable(harm) and harm not in harms:
             yield f"{name}, maybe {name_harm(worst, harm)}"
 
-    if has_wait(worst) and round(worst.wait_s):
+    if worst.has_wait and round(worst.wait_s):
         yield f"{describe_usual_wait(worst)}, then {name}"
     if worst.loses_writes and harms == [Harm.DOWN]:
         yield f"{name}, writes lost"

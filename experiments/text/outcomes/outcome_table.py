@@ -1,7 +1,7 @@
 """The outcome table: what single faults do to some designs, side by side.
 
 `faults`, `compare` and the review page all show this record, and the first screen a summary of it.
-``outcome_rows.py`` ranks its rows, and ``outcome_wording.py`` words them.
+``assessment/table`` ranks its rows, and ``outcome_wording.py`` words them.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 lazy from rich.table import Table
 
+from sengu.experiments.assessment.table.rows import Case, Row, TriedFaults, rank_rows
 from sengu.experiments.assessment.verdict.outcome_wording import (
     NO_OUTAGE,
     NOT_APPLICABLE,
@@ -20,6 +21,15 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
 )
 from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.outcomes.clauses import build_label, label_faults, list_stores_by_master
+from sengu.experiments.outcomes.comparison import (
+    MARKS,
+    WIDE,
+    Margins,
+    Quantity,
+    are_alike,
+    compare_results,
+    is_worse,
+)
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.placements import Placement, host_signature
@@ -27,14 +37,6 @@ from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING
-from sengu.experiments.text.outcomes.outcome_rows import (
-    Case,
-    DesignTrials,
-    Row,
-    complete_rows,
-    list_rows,
-    rank_rows,
-)
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
 lazy from sengu.experiments.display.compact_table import Section
@@ -73,16 +75,23 @@ class _Entry(NamedTuple):
         """Its trials in each design; None if that lacks the target or the placement."""
         return tuple(cell.trials.get(self.placement) if cell else None for cell in self.row.cells)
 
-    def is_worse(self, column: int) -> bool:
+    def is_worse(self, column: int, margins: Margins = MARKS) -> bool:
         """Return whether a design does clearly worse than the first."""
         before, after = self.trials[0], self.trials[column]
         if column == 0 or after is None:
             return False
         if before:
-            return after.is_worse(before)
+            return is_worse(before, after, margins)
 
-        cell = self.row.cells[column]
-        return cell is not None and self.placement in cell.list_worse_placements(self.row.cells[0])
+        first, cell = self.row.cells[0], self.row.cells[column]
+        return cell is not None and self.placement in cell.list_worse_placements(first, margins)
+
+    @property
+    def is_judged_by_wait(self) -> bool:
+        """Whether the length of the outage decides the mark of any design."""
+        before, *others = self.trials
+        differences = [compare_results(before, each) for each in others if before and each]
+        return any(each.mark == "worse" and each.deciding is Quantity.WAIT for each in differences)
 
 
 class OutcomeTable(NamedTuple):
@@ -112,21 +121,21 @@ class OutcomeTable(NamedTuple):
         return compact_table([ANNUAL_HEADING, *names], *annual, *lines, text_columns=None)
 
 
-def tabulate_outcomes(
-    columns: Mapping[str, DesignTrials], examples: Collection[Case] = ()
+def select_rows(
+    rows: Sequence[Row], designs: Sequence[TriedFaults], examples: Collection[Case]
+) -> list[Row]:
+    """Return the rows that the table shows. ``examples`` are those of the findings."""
+    required, optional = rank_rows(rows, designs, [fault for fault, _ in examples])
+    return _select_rows(required, optional, designs)
+
+
+def build_table(
+    columns: Mapping[str, TriedFaults], all_rows: Sequence[Row], selected: Sequence[Row]
 ) -> OutcomeTable:
-    """Select the rows, and simulate the further trials that they need.
-
-    The other designs are compared with the first. ``examples`` are those of the findings.
-    """
+    """Return the table of the selected rows. The other designs are compared with the first."""
     designs = list(columns.values())
-    rows = {row.fault: row for row in list_rows(designs, examples)}
-    example_faults = [fault for fault, _ in examples]
-    required, optional = rank_rows(list(rows.values()), designs, example_faults)
-
-    selected = _select_rows(required, optional, designs)
-    shown = {row.fault: row for row in complete_rows(selected, designs)}
-    rows |= shown
+    shown = {row.fault: row for row in selected}
+    rows = {row.fault: row for row in all_rows} | shown
 
     lines = [_build_line(group, designs) for group in _group_entries(shown.values(), designs)]
     lines.sort(key=_order_lines)
@@ -143,13 +152,13 @@ def tabulate_outcomes(
     )
 
 
-def describe_duration(trials: DesignTrials) -> str:
+def describe_duration(trials: TriedFaults) -> str:
     """Return the time until the repair of each fault."""
-    return format_seconds(to_seconds(trials.evaluator.variants.lasts_ns))
+    return format_seconds(to_seconds(trials.lasts_ns))
 
 
 def _select_rows(
-    required: Sequence[Row], optional: Sequence[Row], designs: Sequence[DesignTrials]
+    required: Sequence[Row], optional: Sequence[Row], designs: Sequence[TriedFaults]
 ) -> list[Row]:
     """Return the rows of the first lines. An optional row must show something new."""
     groups = _group_entries(required, designs)[:MAX_ROWS]
@@ -174,7 +183,7 @@ def _list_entries(row: Row) -> list[_Entry]:
     initial, *moved = (_Entry(row, placement) for placement in row.placements)
     is_later_master = any(hits_moved_master(row.fault, entry.placement) for entry in moved)
     is_minor = all(_is_minor(cell.initial) for cell in row.known_cells)
-    gets_worse = any(map(initial.is_worse, range(len(row.cells))))
+    gets_worse = any(initial.is_worse(column, WIDE) for column in range(len(row.cells)))
     return moved if is_later_master and is_minor and not gets_worse else [initial, *moved]
 
 
@@ -184,7 +193,7 @@ def _is_minor(trials: TrialSummary) -> bool:
     return trials.wait_s < LONG_S
 
 
-def _group_entries(rows: Collection[Row], designs: Sequence[DesignTrials]) -> list[list[_Entry]]:
+def _group_entries(rows: Collection[Row], designs: Sequence[TriedFaults]) -> list[list[_Entry]]:
     """Group the entries that differ only in their targets, in the order of the rows."""
     groups: list[list[_Entry]] = []
     by_label: dict[object, list[list[_Entry]]] = {}
@@ -202,7 +211,7 @@ def _group_entries(rows: Collection[Row], designs: Sequence[DesignTrials]) -> li
     return groups
 
 
-def _behave_alike(first: _Entry, second: _Entry, designs: Sequence[DesignTrials]) -> bool:
+def _behave_alike(first: _Entry, second: _Entry, designs: Sequence[TriedFaults]) -> bool:
     """Return whether two entries read the same, or differ by chance on hosts of one role."""
     if _describe_cells([first], designs) == _describe_cells([second], designs):
         return True
@@ -212,10 +221,10 @@ def _behave_alike(first: _Entry, second: _Entry, designs: Sequence[DesignTrials]
         return False
 
     pairs = zip(first.trials, second.trials, strict=True)
-    return all(one.is_like(other) if one and other else one is other for one, other in pairs)
+    return all(are_alike(one, other) if one and other else one is other for one, other in pairs)
 
 
-def _describe_role(row: Row, designs: Sequence[DesignTrials]) -> object:
+def _describe_role(row: Row, designs: Sequence[TriedFaults]) -> object:
     """Return a key for a fault's process and the programs of its host; None without a host."""
     for fault, trials in zip(row.faults, designs, strict=True):
         if fault and fault.host:
@@ -230,7 +239,7 @@ def _order_lines(line: Line) -> tuple[bool, ...]:
     return not fault.is_loss, fault.sort != "site", not fault.is_partition
 
 
-def _build_line(group: Sequence[_Entry], designs: Sequence[DesignTrials]) -> Line:
+def _build_line(group: Sequence[_Entry], designs: Sequence[TriedFaults]) -> Line:
     rows = tuple(entry.row for entry in group)
     faults = [row.fault for row in rows]
     design = _choose_design(rows[0], designs)
@@ -242,7 +251,7 @@ def _build_line(group: Sequence[_Entry], designs: Sequence[DesignTrials]) -> Lin
     )
 
 
-def _choose_design(row: Row, designs: Sequence[DesignTrials]) -> DesignSpec:
+def _choose_design(row: Row, designs: Sequence[TriedFaults]) -> DesignSpec:
     """Return the design that names a fault. A site is "the only site" only if none has another."""
     owners = [trials.design for fault, trials in zip(row.faults, designs, strict=True) if fault]
     return max(owners, key=lambda design: len(design.sites))
@@ -261,7 +270,8 @@ def _pool_trials(group: Sequence[_Entry]) -> tuple[TrialSummary | None, ...]:
     return tuple(pooled)
 
 
-def _describe_cells(group: Sequence[_Entry], designs: Sequence[DesignTrials]) -> tuple[str, ...]:
+def _describe_cells(group: Sequence[_Entry], designs: Sequence[TriedFaults]) -> tuple[str, ...]:
+    shows_wait = any(entry.is_judged_by_wait for entry in group)
     texts = []
     for column, trials in enumerate(_pool_trials(group)):
         if trials is None:
@@ -269,9 +279,9 @@ def _describe_cells(group: Sequence[_Entry], designs: Sequence[DesignTrials]) ->
             continue
 
         names_store = _leaves_store_open(trials.outcome.mode.fault, designs[column].design)
-        text = describe_trials(trials, names_store=names_store)
-        is_worse = any(entry.is_worse(column) for entry in group)
-        texts.append(f"worse: {text}" if is_worse else text)
+        text = describe_trials(trials, names_store=names_store, shows_wait=shows_wait)
+        is_marked = any(entry.is_worse(column) for entry in group)
+        texts.append(f"worse: {text}" if is_marked else text)
     return tuple(texts)
 
 
@@ -283,7 +293,7 @@ def _leaves_store_open(fault: Fault, design: DesignSpec) -> bool:
 
 
 def _summarise_other_losses(
-    omitted: Sequence[Row], shown: Sequence[Row], designs: Sequence[DesignTrials]
+    omitted: Sequence[Row], shown: Sequence[Row], designs: Sequence[TriedFaults]
 ) -> Iterator[Line]:
     """Yield the line for the losses without a row, if every trial of each is survived."""
     hosts = [row for row in omitted if row.fault.is_loss and row.fault.sort == "host"]
@@ -306,7 +316,7 @@ def _summarise_other_losses(
     yield Line(label=label, texts=tuple(texts), rows=tuple(rows))
 
 
-def _is_survived(row: Row, shown: Sequence[Row], designs: Sequence[DesignTrials]) -> bool:
+def _is_survived(row: Row, shown: Sequence[Row], designs: Sequence[TriedFaults]) -> bool:
     """Return whether no trial of a loss is slow or fatal, and nothing casts doubt on that."""
     for column, trials in enumerate(designs):
         fault = row.faults[column]
@@ -327,7 +337,7 @@ def _is_survived(row: Row, shown: Sequence[Row], designs: Sequence[DesignTrials]
     return True
 
 
-def _may_inherit_harm(loss: Fault, column: int, shown: Sequence[Row], trials: DesignTrials) -> bool:
+def _may_inherit_harm(loss: Fault, column: int, shown: Sequence[Row], trials: TriedFaults) -> bool:
     """Return whether a host can succeed a master whose loss is not survived."""
     successions: set[str] = set()
     for row in shown:

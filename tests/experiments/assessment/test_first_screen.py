@@ -16,6 +16,7 @@ from sengu.experiments.assessment.findings.worst_loss import find_worst_loss
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare
 from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
 from sengu.experiments.assessment.verdict.verdict import design_verdict
+from sengu.experiments.commands.base.before_after import BeforeAfter
 from sengu.experiments.commands.review.outcomes import build_outcome_rows
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.figures.timeline import MAX_ROWS
@@ -23,7 +24,6 @@ from sengu.experiments.figures.timeline_layout import select_lanes
 from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.simulation.timeline.timeline import record_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
-from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.advice.brief_findings import format_brief_findings
 from sengu.experiments.text.outcomes.source_table import list_share_rows
 from sengu.sim.clock import from_seconds

@@ -107,7 +107,7 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     fast, slow = sweep.frame["failover_outage_s"]
     assert 5 < fast < 10 and slow - fast == pytest.approx(25, abs=1)
     gain = f"shortens a failover from {slow:.0f} to {fast:.0f} s"
-    assert sweep.scorecard.headline == f"Timeout 5 s {gain}; annual figures are tied"
+    assert sweep.scorecard.headline == f"Keep the timeout at 30 s: 5 s only {gain}"
 
 
 PAUSE = {"fault": "hang", "on": ["b"], "mtbf": "100y", "mttr": "1s"}
@@ -157,8 +157,8 @@ def test_a_value_that_prevents_the_failover_is_shown() -> None:
     """If this fails, the length of a trial is passed off as the outage per failover."""
     sweep = sengu.sweep(SHOP, POWER, {"sentinel.shop.quorum": [2, 3]}, workers=1)
     assert sweep.frame["failover_outage_s"].isna().tolist() == [False, True]
-    assert re.match(r"Keep the quorum at 2: with 3, .*no failover\.", sweep.conclusion)
-    assert read_row(sweep.scorecard, "Redis master's host (a) dies")[1] == "worse down"
+    assert sweep.conclusion.startswith("Keep the quorum at 2: with 3, downtime rises")
+    assert read_row(sweep.scorecard, "The Redis master's host dies")[1] == "worse no failover"
     assert "over 30 min" in render_text(sweep.details())
 
     [row] = sweep.differences().query("metric == 'failover_outage_s'").itertuples()
@@ -176,7 +176,7 @@ def test_a_comparison_writes_its_figure(profiles: list[str]) -> None:
     options = [f"--profile={name}" for name in profiles]
     words = ["compare", "alone.yaml", "_$slow$<1>.yaml", *options, "--workers", "1"]
     assert main([*words, "--figure", "both.svg"]) == 0
-    expected = {"_$slow$<1>", "Downtime", "Lost writes"}
+    expected = {"_$slow$<1>", "Downtime a year"}
     assert expected <= {*read_texts("both.svg")}
 
 

@@ -82,7 +82,7 @@ def test_comparisons_slos_and_sensitivities_need_no_whole_years() -> None:
     base = sengu.Design.of(SHOP)
     designs = [base.set(QUORUM, quorum, name=f"q{quorum}") for quorum in (2, 3)]
     text = words(sengu.compare(designs, CRASHES, workers=1))
-    assert re.search("Keep “q2”: with “q3”, .*no failover", text)
+    assert "Keep “q2”: with “q3”, " in text and "worse: no failover" in text
     assert re.search("Downtime [^(]* worse: ", text)
     met, missed = sengu.run(designs, CRASHES, slo=0.9999, at_most=0.005, workers=1).slo_results
     assert (met.answer, missed.answer) == ("yes", "no")

@@ -19,7 +19,7 @@ TWO_STORES = {
 def list_fatal(sweep, fault):
     """Return the columns in which users stay down after a fault."""
     cells = sweep.scorecard.frame.query("fault == @fault and placement == 'as designed'")
-    return list(cells[cells["text"] == "down"]["column"])
+    return list(cells[cells["text"].isin(["down", "no failover"])]["column"])
 
 
 def test_each_store_gets_its_warning_also_when_reopened(tmp_path):
@@ -42,8 +42,11 @@ def test_points_with_different_masters_are_tried():
     }
     sweep = sengu.sweep(design, "no-faults", {"redis.shop.master": ["a", "c"]}, **SHORT)
 
-    assert any(
-        row.cells[1].text == "down" != row.cells[0].text for row in sweep.scorecard.grid.rows
+    before, after = sweep.scorecard.grid.rows[0].cells
+    assert (before.value, after.text, after.fault) == (
+        pytest.approx(32, abs=3),
+        "no failover",
+        "down c",
     )
 
 

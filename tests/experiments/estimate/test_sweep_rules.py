@@ -5,11 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
-from sengu.experiments.estimate.analysis.sweep.record import (
-    FOUR_HARMS,
-)
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.decisions.lead import list_leaders
 from sengu.experiments.estimate.decisions.recommendation import recommend
@@ -29,7 +25,9 @@ def sweep_of(means, **options):
     """Return a sweep over x = 1, 2, ..., in which 1 is current and any other harm is 0."""
     count = len(means[DOWNTIME])
     names = [f"x={index + 1}" for index in range(count)]
-    zeros = {metric: [0.0] * count for metric in FOUR_HARMS}
+    zeros = {
+        metric: [0.0] * count for metric in (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
+    }
     return given_sweep(names, zeros | means, current={"x": "1"}, settings=["x"], **options)
 
 
@@ -55,6 +53,11 @@ def rank(sweep):
 
 def list_lowest(advice):
     return list_leaders(advice.evidence, advice.contenders)
+
+
+def read_direction(step, metric):
+    rises = [change.is_rise for change in step.changes if change.metric == metric]
+    return next(("higher" if is_rise else "lower" for is_rise in rises), "unclear")
 
 
 def names_of(points):
@@ -102,11 +105,10 @@ def test_a_harm_without_a_lower_bound_may_vanish(split_brain_s, tied):
 )
 def test_only_a_clear_shift_has_a_mark(downtime_min, direction):
     """A figure would mark noise."""
-    record = judge_sweep(sweep_of({DOWNTIME: downtime_min}))
-    (pair,) = record.marks.values()
-    assert pair.direction_of(DOWNTIME) == direction
-    assert record.is_marked(pair.end, DOWNTIME) == (direction != "unclear")
-    assert not record.is_marked(pair.start, DOWNTIME)
+    assert (
+        read_direction(conclude(sweep_of({DOWNTIME: downtime_min})).main.step, DOWNTIME)
+        == direction
+    )
 
 
 @pytest.mark.parametrize(
@@ -137,9 +139,9 @@ def test_gains_and_costs_are_shifts_of_something_bad(metric, direction, is_gain,
 )
 def test_a_value_is_blamed_only_if_another_recovers(staying_down, direction, blamed):
     """An outage that never ends would be ignored, or blamed on an unrelated option."""
-    record = judge_sweep(sweep_of({DOWNTIME: [5, 5]}, staying_down=staying_down))
-    assert record.pairs[0].direction_of(FAILOVER_OUTAGE) == direction
-    assert names_of(filter(record.leaves_users_down, record.points)) == blamed
+    choice = conclude(sweep_of({DOWNTIME: [5, 5]}, staying_down=staying_down)).main
+    assert read_direction(choice.steps["x=2"], FAILOVER_OUTAGE) == direction
+    assert names_of(option for option in choice.options if option.leaves_users_down) == blamed
 
 
 @pytest.mark.parametrize(
@@ -185,8 +187,8 @@ def test_points_are_compared_under_the_same_rates():
     assert names_of(conclusion.main.options) == names[:3]
     assert conclusion.best == "x=2, mtbf=1y"
 
-    record = judge_sweep(sweep)
-    marked = [point for point in record.points if record.is_marked(point, DOWNTIME)]
+    steps = [*choice.steps.values() for choice in conclusion.choices]
+    marked = [step.end for step in steps if read_direction(step, DOWNTIME) != "unclear"]
     assert names_of(marked) == ["x=2, mtbf=1y", "x=3, mtbf=1y", "x=2, mtbf=9y"]
 
 

@@ -38,10 +38,11 @@ def test_the_risk_of_the_swept_store_stands_beside_the_total(stores):
     means = {DOWNTIME: [9, 9], SPLIT_BRAIN_RISK: [0.9, 0.9], own: [0.17, 0]}
     sweep = given_sweep(["x=1", "x=2"], means, stores=["cache"])
     summaries = [replace(each, stores=dict.fromkeys(stores)) for each in sweep.summaries]
-    rows = scorecard_of(replace(sweep, summaries=summaries)).grid.rows
+    scorecard = scorecard_of(replace(sweep, summaries=summaries))
 
     own_row = ["Split-brain risk in cache"] if len(stores) > 1 else []
-    assert [row.label for row in rows if "risk" in row.label] == ["Split-brain risk", *own_row]
+    assert [row.label for row in scorecard.grid.rows if "risk" in row.label] == own_row
+    assert scorecard.notes == ["No clear difference: split-brain risk 90 %"]
 
 
 def test_a_proxy_belongs_to_the_stores_of_its_sections():

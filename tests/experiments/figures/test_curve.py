@@ -2,10 +2,10 @@
 
 import pytest
 
-from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.figures.curve import MAX_LABELLED_POINTS, CurveText, name_as_rows, plot_curve
 from sengu.experiments.figures.errors import NoRoom
 from sengu.experiments.figures.picture import new_figure
+from sengu.experiments.figures.plotted_sweep import PlottedSweep
 from sengu.experiments.figures.point_names import name_sweep_points
 from sengu.experiments.figures.size import SIZES
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
@@ -41,7 +41,7 @@ def make_sweep(case, staying_down=()):
 
 
 def draw(case, size="slide", staying_down=(), metrics=BOTH):
-    record = judge_sweep(make_sweep(case, staying_down))
+    record = PlottedSweep(make_sweep(case, staying_down))
     figure, ax = new_figure(SIZES[size])
     plot_curve(record, ax, metrics, record.parameters[0], CurveText("Title", WORDS))
     return figure
@@ -66,9 +66,9 @@ def test_values_without_room_become_rows_with_the_users_labels():
         draw("long names")
 
     sweep = make_sweep("two settings")
-    record = judge_sweep(sweep)
+    record = PlottedSweep(sweep)
     text = CurveText("Title", WORDS, legend=["vite", "lent"], x_ticks=["un", "deux", "trois"])
-    rows = name_as_rows(record, name_sweep_points(sweep, record, WORDS), "x", text)
+    rows = name_as_rows(record, name_sweep_points(sweep, WORDS), "x", text)
     assert [(row.group, row.summary.design) for row in rows[2:4]] == [
         ("vite", "x=3, y=5s"),
         ("lent", "x=1, y=30s"),
@@ -97,7 +97,7 @@ def test_downtime_and_risk_stand_side_by_side_with_the_numbers_of_the_table():
 def test_the_default_panels_are_those_that_differ_most(downtime, risk, writes, expected):
     """Half of the panels would be flat."""
     means = {DOWNTIME: downtime, SPLIT_BRAIN_RISK: risk, WRITES_LOST: writes}
-    record = judge_sweep(given_sweep(["x=1", "x=2"], means))
+    record = PlottedSweep(given_sweep(["x=1", "x=2"], means))
     assert record.select_varying(list(means), limit=2) == expected
 
 

@@ -12,8 +12,6 @@ from matplotlib.figure import Figure
 from matplotlib.patches import Rectangle
 
 from sengu.experiments.commands.faults.figure import plot_faults
-from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
-from sengu.experiments.estimate.analysis.sweep.record import SweepRecord
 from sengu.experiments.estimate.analysis.verdict import SignTestCounts, Verdict
 from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.convergence import (
@@ -30,6 +28,7 @@ from sengu.experiments.figures.paired import plot_paired, read_paired_values
 from sengu.experiments.figures.panels import split_into_panels
 from sengu.experiments.figures.pareto import build_design_points, plot_pareto
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, new_figure
+from sengu.experiments.figures.plotted_sweep import PlottedSweep
 from sengu.experiments.figures.point_names import name_designs
 from sengu.experiments.figures.size import em, parse_size
 from sengu.experiments.figures.style import figure_style
@@ -155,11 +154,11 @@ def sensitivity() -> pd.DataFrame:
     return pd.DataFrame(rows, columns=columns).assign(metric="downtime_min_per_year")
 
 
-def sweep() -> SweepRecord:
+def sweep() -> PlottedSweep:
     """Return a 2 x 2 sweep in which one point has no downtime."""
     names = [f"down-after={d}, quorum={q}" for d in ("1s", "30s") for q in "12"]
     points = given_sweep(names, {DOWNTIME: [40.0, 20.0, 10.0, 0.0]}, current={"quorum": "2"})
-    return judge_sweep(points)
+    return PlottedSweep(points)
 
 
 def steps() -> pd.DataFrame:

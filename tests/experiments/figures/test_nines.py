@@ -8,7 +8,6 @@ from matplotlib.colors import to_hex
 from matplotlib.figure import Figure
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-from sengu.experiments.estimate.analysis.sweep.judging import judge_sweep
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
@@ -47,7 +46,7 @@ def draw(
 
 
 def name_points(sweep: SweptPoints) -> list[NamedPoint]:
-    return name_sweep_points(sweep, judge_sweep(sweep), {name: name for name in sweep.names})
+    return name_sweep_points(sweep, {name: name for name in sweep.names})
 
 
 def read_colours(figure: Figure) -> list[list[str]]:
@@ -167,12 +166,12 @@ def title_of(*profiles: Means, metrics: Sequence[Metric] = PANELS) -> str:
         ),
         (
             {"a": (22, 0.2, 45_000), "b": (19, 0.38, 6000)},
-            "Choose “b”: fewer lost writes, but more split-brain risk",
+            "Choose “b”: lost writes fall from 45,000 to 6,000, but the split-brain risk rises",
         ),
         ({"a": (100, 0.5, 9), "b": (102, 0.5, 9)}, "Keep “a”: no design is clearly better"),
         (
             {"a": (100, 0.01, 9), "b": (60, 0.5, 9), "c": (61, 0.5, 9)},
-            "Choose “b”: less downtime, but more split-brain risk",
+            "Choose “b”: downtime falls from 100 to 60 min, but the split-brain risk rises",
         ),
         (
             {"a": (100, 0.5, 9), "b": (30, 0.5, 9), "c": (60, 0.5, 9)},
@@ -212,4 +211,7 @@ def test_a_claim_holds_under_every_profile() -> None:
 def test_a_lost_failover_is_a_cost_in_the_title() -> None:
     """If this fails, a comparison recommends a design without saying that it never fails over."""
     points = given_sweep(["a", "b"], {DOWNTIME: [100, 60]}, staying_down=["b"])
-    assert title_of_sweep(points, [DOWNTIME]) == "Choose “b”: less downtime, but no failover"
+    assert (
+        title_of_sweep(points, [DOWNTIME])
+        == "Choose “b”: downtime falls from 100 to 60 min, but nothing fails over"
+    )

@@ -2,6 +2,7 @@
 
 import random
 import re
+from dataclasses import replace
 from pathlib import Path
 
 import sengu
@@ -82,12 +83,18 @@ def test_assumed_hosts_count_if_there_are_no_others(tmp_path: Path) -> None:
     assert "db1 dies" in assumed
 
 
-def test_a_change_that_fails_a_gate_shows_in_its_cells() -> None:
-    """A pull request would fail over a row whose two cells read the same."""
+def test_every_changed_row_shows_its_difference() -> None:
+    """A row would be called better or worse, or fail a pull request, beside two equal cells."""
     draw = random.Random(2)
     design = Design.of("deck-redis").spec
     for _ in range(TABLES):
-        changes = find_changes((design, random_outcomes(draw)), (design, random_outcomes(draw)))
-        for change in changes:
-            if change.before and change.now and change.exceeds(60):
-                assert describe_outcome(change.before) != describe_outcome(change.now)
+        before = random_outcomes(draw)
+        similar = [
+            replace(old, trials=(*old.trials[1:], random_consequences(draw))) for old in before
+        ]
+        for now in (random_outcomes(draw), similar):
+            for change in find_changes((design, before), (design, now)):
+                if change.before and change.now:
+                    judged = change.difference.quantities
+                    old, new = (describe_outcome(each, judged) for each in change[1:3])
+                    assert old != new, judged

@@ -9,12 +9,18 @@ from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.fault_trials import LossVerdicts
-from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE, WRITES_LOST
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE, FAILOVERS_TRUE, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.plan import StudyPoint
 from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
 from tests.support.figure_texts import read_texts, read_title
-from tests.support.given_sweeps import given_sweep, read_row, scorecard_of, title_of_sweep
+from tests.support.given_sweeps import (
+    compare_points,
+    given_sweep,
+    read_row,
+    scorecard_of,
+    title_of_sweep,
+)
 
 TARGETS = ("db", "east", "west")
 PAIR = {
@@ -102,7 +108,8 @@ def test_a_trade_off_with_a_hypothetical_value_is_no_choice():
     for summary, lost in zip(sweep.summaries, (10, 900), strict=True):
         summary.numbers[WRITES_LOST.number] = Interval(lost, lost - 1, lost + 1, "", 100, 100)
     assert title_of_sweep(sweep, words=WORDS) == (
-        "The ping count is fixed at 3; with 6, less downtime but a single point of failure"
+        "The ping count is fixed at 3; 6 would cut downtime from 20 to 5 min a year, "
+        "but losing a is fatal"
     )
 
 
@@ -201,5 +208,39 @@ def test_a_lesser_gain_of_a_hypothetical_value_is_named():
     sweep = build([20, 20], changes, base="deck-mysql", settings=["pings"], current={"pings": "3"})
     for summary, count in zip(sweep.summaries, (9, 2), strict=True):
         summary.numbers[FAILOVERS_FALSE.number] = Interval(count, count - 1, count + 1, "", 99, 99)
-    headline = scorecard_of(sweep, WORDS).headline
+    headline = compare_points(sweep, [FAILOVERS_FALSE], WORDS).scorecard.headline
     assert headline == "6 would cut false failovers, but is not a real option"
+
+
+@pytest.mark.parametrize(
+    ("false", "true", "mark"),
+    [
+        ([0.6, 0.01], [1.5, 1.5], "better"),
+        ([0.6, 0.01], [1.5, 2.1], ""),
+        ([0.009, 0.029], [1.5, 1.5], ""),
+    ],
+    ids=["avoided", "relabelled", "noise"],
+)
+def test_false_failovers_are_marked_only_if_failovers_are_avoided(false, true, mark):
+    """A slide would colour the noise of a rare count, or failovers that only changed their name."""
+    means = {DOWNTIME: [9, 9], FAILOVERS_FALSE: false, FAILOVERS_TRUE: true}
+    points = given_sweep(["a", "b"], means)
+    assert "False failovers" not in str(scorecard_of(points))
+
+    row = compare_points(points, [FAILOVERS_FALSE]).scorecard.grid.rows[-1]
+    assert (row.label, row.cells[1].mark) == ("False failovers", mark)
+
+
+@pytest.mark.parametrize(
+    ("settings", "notes"),
+    [
+        (MORE_SITES | {"sentinel.shop.quorum": 3}, ["c at a new site (north)", "quorum 3"]),
+        (MORE_HOSTS, []),
+        ({f"sentinel.shop.{key}": "9s" for key in ("down-after-milliseconds", "failover-timeout")}
+         | MORE_SITES | {"sentinel.shop.quorum": 3}, []),
+    ],
+)  # fmt: skip
+def test_a_column_lists_only_a_few_settings_or_moves(settings, notes):
+    """A heading would miscount the servers of another architecture, or end in "and 19 more"."""
+    scorecard = scorecard_of(build([9, 9], {"a": {}, "b": settings}))
+    assert scorecard.grid.columns[1].notes == notes

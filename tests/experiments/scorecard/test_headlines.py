@@ -1,12 +1,19 @@
 """The headline of each kind of outcome, on made-up estimates of a Redis in two regions."""
 
+from dataclasses import replace
+from itertools import permutations
+
 import pytest
 
+import sengu
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_values
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.decisions.lead import loses_failover
-from sengu.experiments.estimate.fault_trials import ComparedFault, FaultResult
+from sengu.experiments.estimate.fault_trials import ComparedFault
+from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault_result import FATAL, FaultResult, Harm
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
+from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.text.parameter_names import name_in_words
 from tests.support.given_sweeps import given_sweep, read_row, scorecard_of, title_of_sweep
 
@@ -24,6 +31,14 @@ WORDS = {
     "interval": "Consul check interval",
     "scale": name_in_words("scale"),
 }
+WITHOUT_REPLICA = StudyPoint(
+    "any",
+    sengu.design(
+        {"hosts": ["far", "near", "w"], "redis": ["w"], "applications": {"web": ["w"]}}
+    ).spec,
+    "p",
+    sengu.profile("no-faults").spec,
+)
 GRID = ["x=1, y=1", "x=2, y=1", "x=1, y=2", "x=2, y=2"]
 
 
@@ -41,15 +56,15 @@ def list_chosen(scorecard):
 @pytest.mark.parametrize(
     ("metrics", "gain"),
     [
-        ((), "less split-brain risk"),
-        ((DOWNTIME, WRITES_LOST), "fewer lost writes"),
-        ((DOWNTIME, SPLIT_BRAIN_RISK), "less split-brain risk"),
+        ((), "the split-brain risk falls from 12 to 2.9 %"),
+        ((DOWNTIME, WRITES_LOST), "lost writes fall from 26,000 to 2,200"),
+        ((DOWNTIME, SPLIT_BRAIN_RISK), "the split-brain risk falls from 12 to 2.9 %"),
     ],
 )
 def test_a_trade_off_is_led_by_the_design_that_still_fails_over(rows, metrics, gain):
     """A design that raises the downtime would be said to cut it, or no failover be advised."""
     sweep = build(rows)
-    assert title_of_sweep(sweep, metrics) == f"Choose “third site”: {gain}, but more downtime"
+    assert title_of_sweep(sweep, metrics) == f"Choose “third site”: {gain}, but downtime rises"
     assert (conclude(sweep).best, conclude(sweep).outcome) == (None, "trade-off")
 
 
@@ -65,16 +80,19 @@ def test_a_regression_is_never_called_better():
     [
         (
             {"today": TODAY, "quorum 3": QUORUM_3},
-            "Keep “today”: with “quorum 3”, less split-brain risk but no failover",
+            "Keep “today”: with “quorum 3”, downtime rises from 14 to 22 min, "
+            "and nothing fails over",
         ),
         (
             {"quorum 3": QUORUM_3, "today": TODAY},
-            "Keep “quorum 3”: with “today”, less downtime but more split-brain risk",
+            "Keep “quorum 3”: with “today”, the split-brain risk rises from none seen to 12 %, "
+            "although downtime falls",
         ),
-        ({"today": TODAY, "quorum 3": TODAY}, "Keep “today”: no design is clearly better"),
+        ({"today": TODAY, "quorum 3": TODAY}, "Keep “today”: “quorum 3” has no failover"),
         (
             {"today": TODAY, "quorum 3": (22, *TODAY[1:])},
-            "Keep “today”: with “quorum 3”, no failover",
+            "Keep “today”: with “quorum 3”, downtime rises from 14 to 22 min, "
+            "and nothing fails over",
         ),
     ],
 )
@@ -95,7 +113,7 @@ def test_two_settings_name_only_the_one_to_change():
     }
     sweep = build(rows, settings=["quorum", "ops"], current={"quorum": "2", "ops": "paris"})
     scorecard = scorecard_of(sweep, WORDS)
-    assert scorecard.headline.startswith("Change the site of ops to lille: less split-brain risk")
+    assert scorecard.headline.startswith("Change the site of ops to lille: the split-brain risk")
     assert list_chosen(scorecard) == ["2 / lille"]
 
 
@@ -110,7 +128,8 @@ def test_each_rate_has_its_block_of_annual_rows():
     sweep = build(rows, settings=["quorum"], current={"quorum": "2", "scale": "1"})
     scorecard = scorecard_of(sweep, WORDS)
     assert (
-        scorecard.headline == "Keep the quorum at 2: with 3, less split-brain risk but no failover"
+        scorecard.headline
+        == "Keep the quorum at 2: with 3, more downtime at every rate, and nothing fails over"
     )
     assert [section.heading for section in scorecard.grid.sections] == [
         f"An average year with failure rates \N{MULTIPLICATION SIGN} {scale}" for scale in (1, 10)
@@ -118,37 +137,97 @@ def test_each_rate_has_its_block_of_annual_rows():
     assert conclude(sweep).best is None
 
 
-def build_intervals(*waits_s, marks):
+def build_intervals(*waits_s, downtime_min=(14, 14, 14)):
     names = ["interval=2s", "interval=10s", "interval=30s"]
-    incidents = {
-        name: FaultResult(wait_s, "", (), 30, mark)
-        for name, wait_s, mark in zip(names, waits_s, marks, strict=True)
+    results = {
+        name: FaultResult(trials=30, wait_s=wait_s, waits_s=(wait_s,) * 30, promotes_replica=True)
+        for name, wait_s in zip(names, waits_s, strict=True)
     }
-    row = ComparedFault("Host a dies", "down a", "as designed", incidents, is_failover=True)
-    options = {"settings": ["interval"], "current": {"interval": "30s"}, "incidents": [row]}
-    return build(dict.fromkeys(names, TODAY), **options)
+    options = {"settings": ["interval"], "current": {"interval": "30s"}}
+    rows = {name: (mean, *TODAY[1:]) for name, mean in zip(names, downtime_min, strict=True)}
+    return build(rows, compared=[ComparedFault(lose_host("a"), results)], **options)
 
 
-def test_a_tie_names_the_nearest_value_that_shortens_an_incident():
+def test_a_tie_names_the_value_that_shortens_an_incident_most():
     """A tie would say "Change", although the profile may lack what punishes a shorter timer."""
-    scorecard = scorecard_of(build_intervals(13, 18, 28, marks=["better", "better", ""]), WORDS)
+    sweep = build_intervals(13, 18, 28)
+    scorecard = scorecard_of(sweep, WORDS)
     assert scorecard.headline == (
-        "Check interval 10 s shortens a failover from 28 to 18 s; annual figures are tied"
+        "Keep the check interval at 30 s: 2 s only shortens a failover from 28 to 13 s"
     )
-    assert not list_chosen(scorecard)
+    assert list_chosen(scorecard) == ["30 s"]
+    assert title_of_sweep(sweep, [DOWNTIME], WORDS).startswith("Keep the check interval at 30 s")
 
 
 def test_a_tie_keeps_the_current_value():
     """A slide would promote a value because of noise."""
-    scorecard = scorecard_of(build_intervals(27, 29, 28, marks=["", "", ""]), WORDS)
+    scorecard = scorecard_of(build_intervals(27, 29, 28), WORDS)
     assert scorecard.headline == "Keep the check interval at 30 s: no value is clearly better"
     assert list_chosen(scorecard) == ["30 s"]
 
 
-def test_an_insignificant_cost_of_a_leader_is_named():
-    """A headline would deny any cost above a much longer bar."""
+def test_a_value_that_is_clearly_worse_is_never_called_tied():
+    """A headline would call the year tied above an orange bar."""
+    scorecard = scorecard_of(build_intervals(13, 18, 28, downtime_min=(20, 14, 14)), WORDS)
+    assert scorecard.headline.endswith("with 2 s, downtime rises from 14 to 20 min a year")
+
+
+def test_an_insignificant_cost_is_only_in_json():
+    """Half of a headline would be about a difference that no row shows."""
     points = build({"today": TODAY, "new": (16, 570, 0.12, 2000)}, error=0.3)
-    assert title_of_sweep(points) == "Choose “new”: fewer lost writes, but perhaps more downtime"
+    assert title_of_sweep(points) == "Choose “new”: lost writes fall from 26,000 to 2,000 a year"
+    assert [doubt.metric for doubt in conclude(points).main.step.doubts] == [DOWNTIME]
+
+
+def test_the_reason_is_what_the_runner_up_lacks():
+    """A headline would praise a gain that both alternatives have."""
+    rows = {"today": TODAY, "mine": (14, 0, 0.0, 26_000), "advice": (9, 0, 0.0, 26_000)}
+    assert title_of_sweep(build(rows)) == "Choose “advice”: downtime falls from 14 to 9 min a year"
+
+
+def test_a_headline_writes_no_fraction_of_a_minute():
+    """Readers would have to convert 0.4 min."""
+    points = given_sweep(["old", "new"], {DOWNTIME: [11, 0.4]})
+    assert title_of_sweep(points) == "Choose “new”: downtime falls from 11 min to 24 s a year"
+    assert read_row(scorecard_of(points), "Downtime") == ["11 min", "better 0.4 min"]
+
+    short = scorecard_of(given_sweep(["old", "new"], {DOWNTIME: [4.5, 0.4]}))
+    assert read_row(short, "Downtime") == ["270 s", "better 24 s"]
+
+
+def test_a_single_point_of_failure_that_moves_is_no_cost():
+    """A headline would blame the new order for a weakness that today's has too."""
+    fatal = {"order=a": ["far"], "order=b": ["near"]}
+    options = {"settings": ["order"], "current": {"order": "a"}, "other_fatal_hosts": fatal}
+    sweep = given_sweep(list(fatal), {DOWNTIME: [162, 87]}, **options)
+    sweep = replace(sweep, inputs=dict.fromkeys(fatal, WITHOUT_REPLICA))
+    assert (
+        title_of_sweep(sweep) == "Change the order to b: downtime falls from 162 to 87 min a year"
+    )
+
+
+@pytest.mark.parametrize("fatal_today", [(), None])
+def test_the_order_of_the_values_never_changes_the_choice(fatal_today):
+    """A quorum without a failover would be chosen because it was listed first."""
+    for names in permutations(["quorum=1", "quorum=3"]):
+        rows = {name: QUORUM_3 if name == "quorum=3" else TODAY for name in names}
+        sweep = build(rows, settings=["quorum"], fatal_today=fatal_today)
+        assert title_of_sweep(sweep, words=WORDS).startswith("Set the quorum to 1: ")
+        assert conclude(sweep).leader.name == "quorum=1"
+
+
+def test_values_that_all_lose_todays_failover_are_not_chosen():
+    """The least bad of some unsafe values would be advised, since today's was not swept."""
+    options = {"settings": ["x"], "staying_down": ["x=3", "x=4"], "fatal_today": ()}
+    sweep = given_sweep(["x=3", "x=4"], {DOWNTIME: [9, 20]}, **options)
+    assert title_of_sweep(sweep).startswith("Keep today's x: with each of these, users stay down")
+    assert (conclude(sweep).leader, conclude(sweep).best) == (None, None)
+
+
+def test_every_setting_that_must_change_is_named():
+    """Following the headline would leave a value that was never simulated."""
+    sweep = given_sweep(GRID, {DOWNTIME: [60, 5, 70, 70]}, settings=["x", "y"], current={"x": "1"})
+    assert title_of_sweep(sweep).startswith("Set the x to 2 and the y to 1: ")
 
 
 @pytest.mark.parametrize(
@@ -157,9 +236,17 @@ def test_an_insignificant_cost_of_a_leader_is_named():
         ([9, 2, 15], [], "Set the x to 2: downtime falls from 9 to 2 min a year"),
         ([9, 2, 2.01], ["x=2"], "Set the x to 3: downtime falls from 9 to 2 min a year"),
         ([9, 2, 2.01], ["x=3"], "Set the x to 2: downtime falls from 9 to 2 min a year"),
-        ([9, 2, 2.01], ["x=2", "x=3"], "Set the x to 1: with 2, less downtime but no failover"),
-        ([9, 2, 15], ["x=2"], "Set the x to 2: less downtime, but no failover"),
-        ([9, 9, 9], [], "No x is clearly better than the first"),
+        (
+            [9, 2, 2.01],
+            ["x=2", "x=3"],
+            "Set the x to 1 for automatic failover; 2 would cut downtime from 9 to 2 min",
+        ),
+        (
+            [9, 2, 15],
+            ["x=2"],
+            "Set the x to 2: downtime falls from 9 to 2 min, but nothing fails over",
+        ),
+        ([9, 9, 9], [], "No x is clearly better"),
     ],
 )
 def test_without_a_current_value_nothing_is_kept_or_changed(downtime_min, staying_down, headline):
@@ -238,15 +325,16 @@ def test_a_name_never_shows_json():
 
 
 @pytest.mark.parametrize(
-    ("harm", "cost"), [("down", "no failover"), ("down, two masters", "a lasting outage")]
+    ("harms", "cost"),
+    [([Harm.DOWN], "has no failover"), (FATAL[1:], "does not survive the loss of a")],
 )
-def test_a_late_failover_is_not_called_absent(harm, cost):
+def test_a_late_failover_is_not_called_absent(harms, cost):
     """A headline would deny the failover whose second master its own column shows."""
-    incidents = {
-        "quorum=2": FaultResult(30.0, "", (), 30),
-        "quorum=3": FaultResult(None, harm, ["until the repair"], 8, "worse"),
+    results = {
+        "quorum=2": FaultResult(wait_s=30.0),
+        "quorum=3": FaultResult(shares=dict.fromkeys(harms, 1.0)),
     }
     options = {"settings": ["quorum"], "current": {"quorum": "2"}}
-    options["incidents"] = [ComparedFault("Host a dies", "down a", "as designed", incidents)]
-    sweep = build({"quorum=2": TODAY, "quorum=3": QUORUM_3}, **options)
-    assert scorecard_of(sweep, WORDS).headline.endswith(f" but {cost}")
+    options["compared"] = [ComparedFault(lose_host("a"), results)]
+    sweep = build({"quorum=2": TODAY, "quorum=3": TODAY}, **options)
+    assert scorecard_of(sweep, WORDS).headline == f"Keep the quorum at 2: 3 {cost}"

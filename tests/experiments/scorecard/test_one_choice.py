@@ -66,25 +66,38 @@ def read_choice(text):
     return verdict and (verdict[2] or verdict[3])
 
 
+def is_written(number, cell):
+    """Return whether a cell has a number, which is in seconds if it is under a minute."""
+    return cell.text.startswith(number) or number == f"{60 * cell.value:.2g}"
+
+
 def check_claims(scorecard):
     """Check that one column has every difference that the headline claims, with its numbers."""
     text = scorecard.headline
     columns = scorecard.grid.columns
     reference = next(index for index, column in enumerate(columns) if column.is_reference)
+    assert "perhaps" not in text
+
+    # Without today's value, a headline that argues against a rival counts from its own choice.
+    chosen = next((index for index, column in enumerate(columns) if column.is_chosen), reference)
+    start = chosen if re.match(r"Set [^:;]*(: with|; )", text) else reference
     claims = [
         (name, "better" if word in ("less", "fewer") else "worse", "", "")
-        for word, name in re.findall(rf"(?<!perhaps )\b(less|fewer|more) ({METRIC})", text)
+        for word, name in re.findall(rf"\b(less|fewer|more) ({METRIC})", text)
     ]
-    levels = r"(?: from (\S+)[^;]*? to ([\d.,]+))?"
+    levels = r"(?: from (\S+)[^;,]*? to ([\d.,]*\d|none))?"
     for name, verb, before, after in re.findall(rf"({METRIC}) (fall|rise)s?{levels}", text):
         claims.append((name, "better" if verb == "fall" else "worse", before, after))
+
+    for verb, name, before, after in re.findall(rf"(cut|raise) (?:the )?({METRIC}){levels}", text):
+        claims.append((name, "better" if verb == "cut" else "worse", before, after))
 
     def is_supported(column, name, mark, before, after):
         own = [row.cells for row in scorecard.grid.rows if row.label.lower() == name]
         return any(
-            cells[column].mark == mark
-            and cells[reference].text.startswith(before)
-            and cells[column].text.startswith(after)
+            (cells[column].mark == mark or start != reference)
+            and is_written(before, cells[start])
+            and is_written(after, cells[column])
             for cells in own
         )
 
@@ -112,15 +125,15 @@ def check_one_choice(points):
         assert not scorecard.headline.startswith(("Change", "Choose")), scorecard.headline
     for metrics in PANELS:
         title = title_of_sweep(points, metrics)
-        assert read_choice(title) in (choice, None) or "are tied" in scorecard.headline, title
+        assert read_choice(title) == choice, title
         assert set(re.findall(METRIC, title)) <= {metric.name for metric in metrics}, title
 
     if choice:
         assert document["choice"].partition(", ")[0].removeprefix("x=") == choice
         if conclusion.leader.leaves_users_down:
             assert "users stay down" in " ".join(scorecard.cautions), str(scorecard)
-    elif conclusion.best:
-        assert "are tied" in scorecard.headline, str(scorecard)
+    else:
+        assert not conclusion.best, str(scorecard)
     return choice
 
 
@@ -135,7 +148,7 @@ def test_a_comparison_names_one_choice(data, count, profiles, error):
         summaries += [replace(summary, profile=f"p{profile}") for summary in points.summaries]
 
     points = replace(points, estimates=GivenEstimates(summaries), summaries=summaries)
-    assert check_one_choice(points) or profiles > 1 or "are tied" in title_of_sweep(points)
+    assert check_one_choice(points) or profiles > 1
 
 
 @many_examples
@@ -165,7 +178,22 @@ def test_the_order_of_the_alternatives_does_not_count(generated, error, random):
 
     random.shuffle(rest)
     shuffled = title_of_sweep(build(dict([first, *rest]), error))
-    assert shuffled == headline or all("are tied" in each for each in (shuffled, headline))
+    assert shuffled == headline
+
+
+@many_examples
+@given(st.lists(rows, min_size=2, max_size=5), errors, st.randoms(use_true_random=False))
+def test_the_order_of_the_values_does_not_count_without_todays(generated, error, random):
+    """The first value of a sweep would be protected as if it were in use."""
+    values = [(f"x={number}", row) for number, row in enumerate(generated)]
+    choices = set()
+    for _ in range(2):
+        builder = compare_points(build(dict(values), error, settings=["x"]))
+        conclusion = builder.conclusion
+        choice = read_choice(builder.scorecard.headline)
+        choices.add((choice, conclusion.leader.name, conclusion.best, conclusion.outcome))
+        random.shuffle(values)
+    assert len(choices) == 1
 
 
 @many_examples

@@ -7,12 +7,9 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.outcomes.survey import survey_faults
-from sengu.experiments.outcomes.trial_summary import TrialSummary
-from sengu.experiments.scorecard.incident_cells import read_incident
 from tests.support.figure_texts import read_texts, read_title, require_slide
 from tests.support.generated_designs import generate_document
+from tests.support.injected_cells import check_incidents
 from tests.support.paths import ROOT
 
 SHOP = {
@@ -73,23 +70,6 @@ def check_renderers(results):
     assert all(number in shown for number in re.findall(r"\b\d[\d,.]*\b", headline))
 
 
-def check_incidents(results, designs):
-    """Check each cell against the table of single faults, with as many trials."""
-    cells = results.scorecard.frame.query("placement == 'as designed'")
-    assert len(cells)
-    for cell in cells.itertuples():
-        outcomes = survey(designs[cell.design], cell.fault, int(cell.trials))
-        incident = read_incident(TrialSummary(outcomes))
-        assert cell.remarks == "; ".join(incident.remarks)
-        assert cell.text == incident.harm or cell.value == incident.wait_s
-
-
-def survey(design, fault, trials):
-    (mode,) = (mode for mode in possible_faults(design.spec, REPAIRED_NS) if mode.name == fault)
-    (outcome,) = survey_faults(design.spec, [mode], trials=trials, seed=0, workers=1)
-    return outcome
-
-
 @pytest.mark.parametrize(("seed", "system"), list(enumerate(FASTER)))
 @pytest.mark.slow
 def test_all_renderers_agree_on_generated_designs(seed, system):
@@ -142,7 +122,7 @@ def test_a_run_has_only_the_annual_rows(designs):
     """`run` would wait for single faults that nobody asked for."""
     results = sengu.run(designs, CRASHES, precision=0.5, workers=1)
     assert not results.scorecard.frame["fault"].any()
-    assert "Downtime" in read_texts(results.figure().figure)
+    assert "Downtime a year" in read_texts(results.figure().figure)
 
 
 def test_a_sweep_of_the_profile_has_no_incidents():
@@ -156,4 +136,4 @@ def test_a_sweep_shows_the_failover_of_its_own_store():
     """A timer of Redis would be judged by the failover of MySQL."""
     vary = {"sentinel.cache.down-after-milliseconds": ["5s", "60s"]}
     sweep = sengu.sweep(ROOT / "notebooks" / "baseline.yaml", "no-faults", vary, **SHORT)
-    assert sweep.scorecard.grid.rows[0].label.startswith("Redis master's host")
+    assert sweep.scorecard.grid.rows[0].label.startswith("The Redis master's host")

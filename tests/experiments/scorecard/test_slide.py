@@ -2,19 +2,21 @@
 
 import pytest
 
-from sengu.experiments.estimate.fault_trials import ComparedFault, FaultResult
+from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.scorecard import plot_scorecard
 from sengu.experiments.figures.size import SIZES
+from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from tests.support.figure_texts import require_slide
 from tests.support.given_sweeps import given_sweep, scorecard_of
 
 OUTCOMES = [
-    FaultResult(36.0, "", ["5 min in 2 of 5"], 30),
-    FaultResult(None, "two masters", ["until an operator acts"], 8, "worse"),
-    FaultResult(122.0, "", ["560 writes lost"], 30, "worse"),
-    FaultResult(None, "down", ["until the repair"], 8, "worse"),
+    FaultResult(trials=30, wait_s=36.0, other_wait_s=300.0, other_wait_share=0.4),
+    FaultResult(trials=8, shares={Harm.TWO_MASTERS: 1.0}, ended_by_operator=(Harm.TWO_MASTERS,)),
+    FaultResult(trials=30, wait_s=122.0, writes_lost=560.0),
+    FaultResult(trials=8, shares={Harm.DOWN: 1.0}),
 ]
 
 
@@ -26,9 +28,9 @@ def build(names):
         WRITES_LOST: [26_000 * step for step in steps],
     }
     incidents = {name: OUTCOMES[index % len(OUTCOMES)] for index, name in enumerate(names)}
-    labels = ["PostgreSQL primary's host (orders-db-01) dies", "Link frankfurt-amsterdam is cut"]
-    rows = [ComparedFault(label, "down a", "as designed", incidents) for label in labels]
-    return scorecard_of(given_sweep(names, means, incidents=rows))
+    faults = [lose_host("orders-db-01"), Fault("cut", "pair", ("amsterdam", "frankfurt"))]
+    rows = [ComparedFault(fault, incidents) for fault in faults]
+    return scorecard_of(given_sweep(names, means, compared=rows))
 
 
 @pytest.mark.parametrize(

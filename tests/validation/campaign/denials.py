@@ -17,11 +17,11 @@ from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.assessment.differences.violations import list_violations
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
+from sengu.experiments.commands.base.before_after import BeforeAfter
 from sengu.experiments.commands.faults.answer import Faults
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.experiments.text.advice.remaining import describe_residual

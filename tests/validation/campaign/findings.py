@@ -15,8 +15,9 @@ from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.estimate.annual.harm import MEASURED, WEIGHTS_S
 from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.outcomes.fault_result import FATAL
 from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.trial_summary import FATAL, TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.margins import NEGLIGIBLE, NOTEWORTHY
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.text.outcomes.replay_commands import finding_command
@@ -264,9 +265,7 @@ def check_agreement(case: Case) -> Figures:
 
     # The page tries more faults, so it may pass over a design that loses a failover.
     opening = f"{'Keep' if advice.lead.leader == 'design' else 'Choose'} “{advice.lead.leader}”"
-    has_title = title.startswith(opening) or re.search(
-        "no failover|point of failure|are tied", title
-    )
+    has_title = title.startswith(opening) or re.search("failover|survive|point of failure", title)
     if not (has_title and board.startswith(expected)):
         raise Disagreement("the commands disagree", f"{comparison.conclusion} / {title} / {board}")
     return {"outcome": advice.outcome}

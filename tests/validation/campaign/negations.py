@@ -10,7 +10,8 @@ from typing import Final
 import sengu
 from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.estimate.annual.distribution import DrawnYears
-from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.sim.clock import NS_PER_S, parse_duration

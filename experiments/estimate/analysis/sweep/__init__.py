@@ -4,7 +4,5 @@ grid.py         one design, simulated with every combination of the varied value
 labels.py       readable labels for swept lists and distributions
 metrics.py      the metrics of a sweep, with detection time and load
 changes.py      the measured change of each metric between two points
-record.py       the marks that a sweep's table and figure show, and its conclusion reads
-judging.py      the comparisons that fill that record
 no_effect.py    varied values that change nothing, and the reason
 """

@@ -4,9 +4,10 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
+from sengu.experiments.estimate.analysis.fault_costs import FaultCost
 from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines
 from sengu.experiments.estimate.analysis.sweep.labels import label_points
 from sengu.experiments.estimate.analysis.sweep.metrics import (
@@ -24,11 +25,17 @@ from sengu.experiments.estimate.decisions.materiality import is_material
 from sengu.experiments.estimate.fault_trials import ComparedFault, LossVerdicts
 from sengu.experiments.estimate.swept_parts import find_swept_stores
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
-from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
+from sengu.experiments.results.metrics import (
+    FAILOVERS_FALSE,
+    FAILOVERS_TRUE,
+    REPORTED_COUNTERS,
+    SPLIT_BRAIN_RISK,
+    Metric,
+)
 from sengu.experiments.results.scale import Scale
 from sengu.experiments.results.statistics.differences import difference_of_means, subtract_paired
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.results.summary import DesignSummary
+from sengu.experiments.results.summary import DesignSummary, Point
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.spec.blocks import find_hypothetical, iter_blocks
 from sengu.sim.distributions import Distribution, Weibull
@@ -39,15 +46,24 @@ if TYPE_CHECKING:
     from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.study.plan import StudyPoint
 
+_EVENTS: Final = (FAILOVERS_FALSE, *REPORTED_COUNTERS)
+
+_RARE_PER_YEAR: Final = 0.1
+"""Heuristic: nobody changes a design for fewer of those events, and the sample has too few."""
+
 
 class MetricChange(NamedTuple):
-    """One metric at two points; ``years`` is the sign test, if only that is significant."""
+    """One metric at two points; ``years`` is the sign test, if only that is significant.
+
+    A count of false failovers ``is_relabelled`` if the same failovers now count as true ones.
+    """
 
     metric: Metric
     before: Interval
     after: Interval
     difference: Interval
     years: SignTestCounts | None = None
+    is_relabelled: bool = False
 
     @property
     def has_reliable_means(self) -> bool:
@@ -66,6 +82,8 @@ class MetricChange(NamedTuple):
         new = self.after.estimate_or_bound
         if self.metric in TRIAL_METRICS:
             return self.is_significant and judge_trials(old, new, NOTABLE_S) != "small"
+        if self.metric in _EVENTS and (self.is_relabelled or abs(new - old) < _RARE_PER_YEAR):
+            return False
         return self.is_significant and is_material(self.metric.total, new - old, max(old, new))
 
 
@@ -79,7 +97,7 @@ class SweptPoints:
         inputs: each point's design and profile, by its name; empty if they cannot be read.
         stores: the data stores whose settings are swept.
         losses: what the loss of each host and site does to each design, if that was tried.
-        incidents: the single faults that tell the designs apart, if those were tried.
+        compared, fatal, fatal_today: as in `StudyContext`.
         profiles: the profiles of a comparison, by name.
     """
 
@@ -91,7 +109,9 @@ class SweptPoints:
     inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
     stores: Sequence[str] = ()
     losses: Mapping[str, LossVerdicts] = field(default_factory=dict)
-    incidents: Sequence[ComparedFault] = ()
+    compared: Sequence[ComparedFault] = ()
+    fatal: Sequence[ComparedFault] = ()
+    fatal_today: Sequence[str] | None = None
     profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
@@ -108,7 +128,9 @@ class SweptPoints:
             inputs={point.design_name: point for point in result.points},
             stores=find_swept_stores([point.design for point in result.points]),
             losses=result.context.losses,
-            incidents=result.context.incidents,
+            compared=result.context.compared,
+            fatal=result.context.fatal,
+            fatal_today=result.context.fatal_today,
             profiles={point.profile_name: point.profile for point in result.points},
         )
 
@@ -121,6 +143,11 @@ class SweptPoints:
     def labels(self) -> dict[str, dict[str, str]]:
         """The label of each parameter's value, by the name of the point."""
         return label_points({point.design: point.swept_values for point in self.summaries})
+
+    @cached_property
+    def fault_costs(self) -> Mapping[Point, Sequence[FaultCost]]:
+        """The annual cost of each fault at each point."""
+        return self.estimates.list_fault_costs()
 
     def find_inputs(self, point: DesignSummary) -> StudyPoint | None:
         """Return a point's design and profile; None if they cannot be read."""
@@ -227,17 +254,32 @@ class SweptPoints:
         list_fatal = self.outages.list_fatal_hosts
         return any({*list_fatal(design)} - {*list_fatal(other.design)} for other in self.summaries)
 
-    def list_unsafe(self, designs: Sequence[str]) -> list[str]:
-        """Return those of some designs that lose a failover which the first of them has."""
+    def list_unsafe(self, designs: Sequence[str], today: str | None) -> list[str]:
+        """Return those of some designs that lose a failover which today's design has.
+
+        If nothing is known of that, it is taken to have the failovers of all of them.
+        """
         if self.outages is None:
             return []
 
-        reference, *others = designs
         fatal = {design: self.outages.list_fatal_hosts(design) for design in designs}
-        hosts = {*each for each in fatal.values()}
-        if reference in self.inputs:
-            hosts = set(self.inputs[reference].design.hosts)
-        return [other for other in others if loses_failover(fatal[other], fatal[reference], hosts)]
+        accepted = self.outages.list_fatal_hosts(today) if today else self.fatal_today
+        if accepted is None:
+            accepted = list(set.intersection(*map(set, fatal.values())))
+
+        owners = [
+            self.inputs[name] for name in ([today] if today else designs) if name in self.inputs
+        ]
+        hosts = {*each.design.hosts for each in owners} or {*each for each in fatal.values()}
+        return [design for design in designs if loses_failover(fatal[design], accepted, hosts)]
+
+    @property
+    def all_lose_a_failover(self) -> bool:
+        """Whether today's design is not swept, and survives more deaths than each point."""
+        if self.outages is None or self.fatal_today is None:
+            return False
+        counts = [len(self.outages.list_fatal_hosts(each.design)) for each in self.summaries]
+        return min(counts) > len(self.fatal_today)
 
     def list_lines(self, name: str) -> list[list[DesignSummary]]:
         """Return the finished points of each line of a parameter, the reference's line first."""
@@ -268,6 +310,10 @@ class SweptPoints:
             return None
 
         change = MetricChange(metric, before, after, self._subtract(metric, start, end))
+        if metric == FAILOVERS_FALSE:
+            old, new = (float(each.estimate(FAILOVERS_TRUE) or 0.0) for each in (start, end))
+            gap = after.estimate - before.estimate
+            change = change._replace(is_relabelled=(old - new) * gap > gap * gap / 2)
         if change.is_significant or before.estimate == after.estimate:
             return change
         if change.difference.is_left_open:

@@ -14,6 +14,8 @@ from sengu.experiments.assessment.differences.changes import (
     is_serious,
     worsened_harm,
 )
+from sengu.experiments.outcomes.comparison import Quantity, compare_results
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from tests.support.single_faults import make_outcome, make_trial
 
@@ -21,7 +23,6 @@ REPAIR = "after repair"
 OPERATOR = "by a person"
 HARMLESS = make_trial()
 UNPROTECTED = make_trial(protection=OPERATOR)
-COLUMNS = ("median", "worst", "split", "lost", "recovery", "operator")
 
 
 def outage(seconds, ends="by itself", share=1.0, lost=0):
@@ -60,42 +61,66 @@ def change_of(before, now):
 
 
 @pytest.mark.parametrize(
-    ("before", "now", "changed"),
+    ("before", "now", "worse"),
     [
-        (outage(10), outage(12), {}),
-        (outage(10), outage(13), {"median": 1, "worst": 1}),
-        (outage(13), outage(10), {"median": -1, "worst": -1}),
-        (outage(60), outage(66), {}),
-        (outage(60), outage(67), {"median": 1, "worst": 1}),
-        # Durations that are printed alike are equal.
-        (outage(100), outage(140), {}),
-        (outage(100), outage(160), {"median": 1, "worst": 1}),
-        (outages(10, 10, 10), outages(10, 10, 30), {"worst": 1}),
-        # Trials that disagree are noise, but only if the median and the worst are both close.
-        (outages(10, 10, 10), outages(11, 20, 20), {"median": 1, "worst": 1}),
-        (outages(10, 10, 10), outages(9, 20, 20), {}),
-        (outages(10, 10, 10), outages(9, 20, 69), {}),
-        (outages(10, 10, 10), outages(9, 20, 70), {"median": 1, "worst": 1}),
-        (outages(10, 10, 80), outages(9, 80, 80), {"median": 1}),
-        ([split(10), split(10)], [split(11), split(20)], {"split": 1}),
-        ([split(10), split(10)], [split(9), split(20)], {}),
-        ([split(10), split(10)], [split(9), split(80)], {"split": 1}),
-        (loss(100), loss(110), {}),
-        (loss(100), loss(120), {"lost": 1}),
-        (HARMLESS, loss(1), {}),
-        (HARMLESS, loss(2), {"lost": 1}),
-        (HARMLESS, outage(1), {}),
-        (outage(600), outage(300, REPAIR), {"median": 1, "worst": 1, "recovery": 1}),
-        (split(900, OPERATOR), split(300, REPAIR), {"split": -1, "recovery": -1, "operator": -1}),
-        (HARMLESS, UNPROTECTED, {"operator": 1}),
-        (None, outage(10), {"median": 1, "worst": 1}),
-        (outage(10), None, {"median": -1, "worst": -1}),
+        (outage(10), outage(12), ""),
+        (outage(10), outage(13), "WAIT WORST_OUTAGE"),
+        (outage(60), outage(66), ""),
+        (outage(60), outage(67), "WAIT WORST_OUTAGE"),
+        # Worst trials that are printed alike are equal.
+        (outage(100), outage(140), "WAIT"),
+        (outage(100), outage(160), "WAIT WORST_OUTAGE"),
+        (outages(10, 10, 10), outages(10, 10, 30), "WORST_OUTAGE"),
+        # Trials that disagree are noise, unless the sign test or a wide gap says otherwise.
+        (outages(10, 10, 10), outages(11, 20, 20), "WAIT WORST_OUTAGE"),
+        (outages(10, 10, 10), outages(9, 20, 20), ""),
+        (outages(*[10] * 12), outages(9, *[20] * 11), "WAIT WORST_OUTAGE"),
+        (outages(10, 10, 10), outages(9, 20, 69), ""),
+        (outages(10, 10, 10), outages(9, 20, 70), "WORST_OUTAGE"),
+        (outages(10, 10, 80), outages(9, 80, 80), "WAIT"),
+        ([split(10), split(10)], [split(11), split(20)], "WORST_SPLIT_BRAIN"),
+        ([split(10), split(10)], [split(9), split(20)], ""),
+        ([split(10), split(10)], [split(9), split(80)], "WORST_SPLIT_BRAIN"),
+        (loss(100), loss(110), ""),
+        (loss(100), loss(120), "WORST_LOST_WRITES"),
+        (loss(100), loss(200), "LOST_WRITES WORST_LOST_WRITES"),
+        (HARMLESS, loss(1), ""),
+        (HARMLESS, loss(2), "WORST_LOST_WRITES"),
+        (HARMLESS, outage(1), ""),
+        (outage(80), outage(300, REPAIR), "DOWN WORST_OUTAGE RECOVERY"),
+        (outage(300, REPAIR, share=0.5), outage(300, REPAIR, share=0.59), ""),
+        (outage(300, REPAIR, share=1 / 3), outage(300, REPAIR, share=2 / 3), "USERS WORST_OUTAGE"),
+        (outage(295), outage(305), ""),
+        ([outage(8), outage(900, OPERATOR)], [outage(68), outage(900, OPERATOR)], "WAIT"),
+        (outage(200), outage(600), "SLOW WAIT WORST_OUTAGE"),
+        (split(300, REPAIR), split(900, OPERATOR), "WORST_SPLIT_BRAIN RECOVERY OPERATOR"),
+        (HARMLESS, UNPROTECTED, "OPERATOR"),
+        (None, outage(10), "WAIT WORST_OUTAGE"),
     ],
 )
-def test_a_column_changes_only_by_a_notable_difference(before, now, changed):
+def test_a_quantity_changes_only_by_a_notable_difference(before, now, worse):
     """A comparison would report noise as a change, or hide a real one."""
-    expected = tuple(changed.get(column, 0) for column in COLUMNS)
-    assert change_of(before, now).columns == expected
+    expected = tuple(Quantity[name] for name in worse.split())
+    assert change_of(before, now).difference[:2] == (expected, ())
+    assert change_of(now, before).difference[:2] == ((), expected)
+
+
+@pytest.mark.parametrize(
+    ("before", "now", "mark", "deciding"),
+    [
+        (outage(32), outage(42), "worse", Quantity.WAIT),
+        (split(300, REPAIR), outage(54), "better", Quantity.TWO_MASTERS),
+        (split(300, REPAIR), outage(300, REPAIR), "worse", Quantity.DOWN),
+        (outage(5, lost=3000), outage(25), "better", Quantity.LOST_WRITES),
+        (outage(5, lost=3000), outage(90), "worse", Quantity.WAIT),
+        (outage(25), outage(5, lost=3000), "worse", Quantity.LOST_WRITES),
+        (outage(10), outage(11), "", None),
+    ],
+)
+def test_the_gravest_quantity_decides_the_mark(before, now, mark, deciding):
+    """A wait would outweigh a split brain, or a safeguard be blamed for its few seconds."""
+    difference = compare_results(*(summarise(outcome_of(each)) for each in (before, now)))
+    assert (difference.mark, difference.deciding) == (mark, deciding)
 
 
 @pytest.mark.parametrize(

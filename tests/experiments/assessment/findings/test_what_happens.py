@@ -1,5 +1,7 @@
 """Findings, tables and timelines say what happens: to whom, in which placement, and how long."""
 
+from types import SimpleNamespace
+
 import pytest
 
 import sengu
@@ -9,24 +11,27 @@ from sengu.experiments.assessment.findings import initial_placement
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.finding_wording import name_harm
 from sengu.experiments.assessment.findings.initial_placement import prefer_initial
+from sengu.experiments.assessment.table.cases import KINDS
 from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
+from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.fault_result import FaultResult
 from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.scorecard.incident_cells import label_fault, read_incident
-from sengu.experiments.scorecard.incident_rows import KINDS
+from sengu.experiments.scorecard.fault_names import name_incident
 from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from sengu.experiments.text.advice.brief_findings import describe_causes
 from sengu.experiments.text.outcomes.fault_table import describe_outcome, list_lines
 from sengu.experiments.text.outcomes.outcome_summary import describe_briefly
 from tests.support.claim_audit import small_design
+from tests.support.given_sweeps import given_sweep, scorecard_of
 from tests.support.made_up_trials import DOWN, SPLIT, build_evaluator, outage, outcomes_of
 from tests.support.single_faults import modes_of, survey, year_with
 
@@ -70,7 +75,9 @@ def test_a_finding_and_the_tables_have_the_share_of_the_users() -> None:
     finding = describe_harm(cut, "outage", THREE_APPS.spec)
     assert name_harm(finding) == "A third of the users are down"
     assert describe_briefly({INITIAL: trials}, follows_master=False) == "a third down"
-    assert read_incident(trials).harm == "a third down"
+    row = ComparedFault(cut.mode.fault, {"d": trials})
+    scorecard = scorecard_of(given_sweep(["d"], {DOWNTIME: [9]}, compared=[row]))
+    assert scorecard.grid.rows[0].cells[0].text == "a third down"
     assert describe_outcome(cut).startswith("a third down;")
     assert name_harm(describe_harm(crash, "outage", THREE_APPS.spec)) == "Users are down"
 
@@ -212,10 +219,12 @@ def test_no_two_rows_have_one_label() -> None:
             cases.append(FaultCase(outcome, placement))
 
     scored = [case for case in cases if case.outcome.mode.fault.kind in KINDS]
+    rows = [ComparedFault(each.mode.fault, {"d": FaultResult()}, moved) for each, moved in scored]
+    points = SimpleNamespace(inputs={"d": SimpleNamespace(design=design)})
     tables = {
         "faults": [line.label for line in list_lines(cases, design)],
         "gates and the board": [case.name for case in cases],
-        "scorecard": [label_fault([(row.mode.fault, design)], moved) for row, moved in scored],
+        "scorecard": [name_incident(row, points) for row in rows],
     }
     for table, labels in tables.items():
         assert not {label for label in labels if labels.count(label) > 1}, table

@@ -9,7 +9,7 @@ from sengu.experiments.assessment.analysis import judge_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE
 from sengu.experiments.assessment.verdict.evidence import extend_trials, extend_varying
-from sengu.experiments.text.advice.before_after import BeforeAfter
+from sengu.experiments.commands.base.before_after import BeforeAfter
 from tests.support.single_faults import HOST_CRASHES, make_trial, survey
 
 OLD_SENTINEL = sengu.parse_design("""

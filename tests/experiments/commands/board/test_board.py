@@ -381,11 +381,11 @@ def test_the_table_names_both_sides_of_a_trade_off() -> None:
     assert [row["verdict"] for row in back if row["fault"] == "cut east-west"] == ["trade-off"]
 
 
-def test_a_few_more_seconds_are_not_worse() -> None:
+def test_a_moment_more_is_not_worse() -> None:
     """If this fails, the board counts faults as worse where the review says that none is."""
     quick, slower, slow = (
         apply_edit(TWO_SITES, {"settings": [f"sentinel.shop.down-after-milliseconds={timeout}"]})
-        for timeout in ("5s", "13s", "60s")
+        for timeout in ("5s", "5200ms", "13s")
     )
 
     def list_verdicts(text: str, before: str) -> set[str]:

@@ -96,3 +96,44 @@ def test_a_row_after_a_failover_is_exported_and_replayed(tmp_path: Path, capsys)
     _, *words, _, _ = shlex.split(moved["command"])
     assert main([*words, "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["seconds"]["down"] > 1800
+
+
+MONITORED = """\
+hosts: [db1, db2, ops, w]
+mysql: {orders: {version: "5.7", gtid-mode: yes, master: db1, slaves: [db2]}}
+mysqlfailover: {monitor: {host: ops, restart: 5s, force: yes, tcp-retries2: 5, tcp-syn-retries: 2}}
+applications: {web: {instances: [w], stores: [orders]}}
+"""
+
+
+def test_a_failover_that_a_restart_now_disarms_fails() -> None:
+    """The gate would pass a monitor that is useless after its next restart."""
+    unforced = MONITORED.replace("force: yes", "force: no")
+    result = check(unforced, against=MONITORED, trials=2)
+    assert result.ending.exit_code == 1
+    assert "reboot ops, then down db1" in [row["fault"] for row in result.rows]
+    assert "ops is rebooted, then db1 dies" in " ".join(str(result).split())
+
+    # An old weakness is no regression.
+    assert check(unforced, against=unforced, trials=1).ending.exit_code == 0
+
+
+def test_a_new_placement_is_compared_with_its_own_store() -> None:
+    """The cell "before" would show the figures of another store's failover."""
+    before = (
+        "hosts: {a: east, b: west, c: west, d: east, w: east}\n"
+        "redis: {shop: [a, b], cache: [d, c]}\n"
+        "sentinel: {shop: {processes: [a, b, c]}, cache: {processes: [a, d, c]}}\n"
+        "applications: {web: {instances: [w], stores: [shop, cache]}}\n"
+    )
+    now = before.replace("[a, b],", "{master: a, replicas: [e]},").replace(
+        "w: east", "w: east, e: north"
+    )
+    result = check(
+        now.replace("shop: {master", "shop: {min-replicas-to-write: 1, master"), before, trials=1
+    )
+
+    moved = [change for change in result.worse if change.placement.host == "e"]
+    assert moved
+    assert all(change.old_placement.store in ("", "shop") for change in moved)
+    assert "(when " in str(result)

@@ -169,7 +169,7 @@ def test_a_design_without_steps_has_a_slide() -> None:
     """`--figure` would fail after `--no-fixes`, or for a sound design."""
     answer = sengu.assess("shop.yaml", "crashes.yaml", workers=1, no_fixes=True)
     assert set(answer.frame["design"]) == {"shop"}
-    assert "Downtime" in read_texts(answer.figure().figure)
+    assert "Downtime a year" in read_texts(answer.figure().figure)
 
 
 def test_an_slo_is_a_row_of_the_scorecard(capsys) -> None:

@@ -17,9 +17,9 @@ from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage, UnexplainedSource
 from sengu.experiments.assessment.verdict.verdict import design_verdict
+from sengu.experiments.commands.base.before_after import BeforeAfter
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
-from sengu.experiments.text.advice.before_after import BeforeAfter
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.advice.brief_outlook import format_outlook
 from sengu.experiments.text.outcomes.outcome_summary import MAX_CELL
@@ -141,6 +141,21 @@ def test_a_fault_that_gets_worse_is_stated_once(fault, before, after, text):
     """The advice would hide its price, since the table has no row for that fault."""
     statements = read_statements(judge({fault: before}), judge({fault: after}))
     assert statements == [f"Worse With the changes, {text}."]
+
+
+def test_an_outage_that_stops_more_users_is_stated():
+    """A cut that stops all users after a failover would go unnamed, as another placement did so."""
+    other = MOVED._replace(host="c")
+    verdicts = []
+    for moved in (HALF_DOWN, DOWN):
+        trials = {INITIAL: [HALF_DOWN], other: [DOWN], MOVED: [moved]}
+        tables = {key: outcomes_of(TWO, {"cut east-west": trials[key]}) for key in trials}
+        verdicts.append(design_verdict(TWO.spec, tables[INITIAL], [], evidence=tables))
+
+    assert read_statements(*verdicts)[0] == (
+        "Worse With the changes, all users, not just half, are down when east-west is cut, "
+        "with b as master."
+    )
 
 
 def test_the_gravest_three_are_stated_and_the_others_counted():

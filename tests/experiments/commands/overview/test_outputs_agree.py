@@ -146,9 +146,13 @@ def check_figures(outputs: Outputs) -> None:
 
         passed_on = [cells[0], *full_rows.get(label, ())]
         on_slide = slide["text"][slide["metric"] == metric].tolist()
-        assert_is_rounded(on_slide[0], point["metrics"][metric])
+        if on_slide:
+            assert_is_rounded(on_slide[0], point["metrics"][metric])
+        elif point["metrics"][metric]["estimate"]:
+            assert f"{label} " in outputs.answer.scorecard.notes[0]  # "No clear difference"
         if outputs.answer.steps:
-            assert_is_rounded(on_slide[-1], full_point["metrics"][metric])
+            if on_slide:
+                assert_is_rounded(on_slide[-1], full_point["metrics"][metric])
             assert [flatten(cell) for cell in board_steps[label]] == passed_on
 
         for cell, year in zip(cells, years, strict=True):

@@ -16,7 +16,7 @@ from sengu.experiments.estimate.annual.sources import list_sources
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.results.formatting import format_clock, format_elapsed
 from sengu.experiments.spec.catalogue import load_design, load_profile
-from sengu.experiments.text.design_differences import list_differences
+from sengu.experiments.text.design_differences import list_differences, list_settings
 from sengu.models.assembly.systems import SYSTEMS
 from tests.support.paths import ROOT
 from tests.support.site_designs import THREE_ROOMS, TWO_ROOMS
@@ -46,19 +46,21 @@ def test_designs_that_look_the_same_list_their_differences() -> None:
     _, first = load_design("deck-redis", [])
     _, patient = load_design("deck-redis", ["sentinel.foo.down-after-milliseconds=60s"])
     assert list_differences(first, first) == []
-    assert list_differences(first, patient, brief=True) == ["down-after-milliseconds 60s"]
+    assert list_settings(first, patient) == ["down-after-milliseconds 60s"]
 
 
 def test_a_caption_has_only_the_changes_of_its_design() -> None:
     """If this fails, a design that moves a host is captioned with another design's options."""
     first = sengu.design("sentinel-3-hosts")
     moved = first.set("hosts.a.site", "north").spec
-    assert list_differences(first.spec, moved)[0] == "a at a second site (north)"
+    assert list_differences(first.spec, moved)[0] == "a at a new site (north)"
     two, three = TWO_ROOMS.spec, parse_design(THREE_ROOMS).spec
-    third = "a third PostgreSQL server (pg3) at a third site (room-c)"
-    assert list_differences(two, three) == [third, "no host witness"]
+    assert list_differences(two, three)[:2] == [
+        "pg3 in place of witness",
+        "3 PostgreSQL in place of 2",
+    ]
     moved = TWO_ROOMS.set("hosts.witness.site", "room-c").spec
-    assert list_differences(two, moved) == ["witness at a third site (room-c)"]
+    assert list_differences(two, moved) == ["witness at a new site (room-c)"]
 
 
 def test_the_page_lists_the_same_omissions_as_the_model_cards() -> None:

@@ -80,8 +80,10 @@ def test_every_output_prints_the_same_annual_figures(
     html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
     page = " ".join(unescape(html).split())
     card = sengu.run(design, profile, workers=1).scorecard.frame.set_index("row")
-    for label in ("Downtime", "Lost writes"):
-        assert re.search(f">{label}</th><td[^>]*>{card.text[label]} <small", page)
+    assert re.search(f">Downtime</th><td[^>]*>{card.text['Downtime']} <small", page)
+    assert re.search(
+        f"No clear difference: [^<]*lost writes (up to )?{card.text['Lost writes']}", page
+    )
     assert 60 * card.value["Downtime"] == pytest.approx(year.mean_of(DOWNTIME))
     assert "rates of <b>crashes</b>" in page
     availability, *_with_steps = re.findall(r"mean ([\d.]+) %", page)

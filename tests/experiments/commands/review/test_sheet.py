@@ -21,7 +21,8 @@ from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.commands.review.review import Review, add_changes, run_review
 from sengu.experiments.commands.review.sheet import decide
 from sengu.experiments.commands.run.promises import SloRequest
-from sengu.experiments.outcomes.trial_summary import Harm, TrialSummary
+from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.text.advice.before_after import FaultEffect
 from sengu.models.base.system import ProposedChange
 from tests.support.chromium import CHROMIUM, Tab
@@ -190,7 +191,7 @@ def test_each_profile_has_its_figures(tmp_path: Path) -> None:
     with one_trial_each():
         page = sengu.review(design, profiles, out=tmp_path / "page.html", workers=1)
     sheet = read_sheet(page.read_text("utf-8"))
-    downtime = r"Downtime (?:[^S]*?\d min){2}[^S]*Split"
+    downtime = r"Downtime (?:.*?\d (?:s|min)){2}.*?Downtime in a bad year"
     assert re.search(f"year under calm {downtime}.* year under rough {downtime}", sheet), sheet
 
 

@@ -86,8 +86,11 @@ def decide(review: Any, fatal: str = "") -> Any:
 def test_a_comparison_has_its_reasons() -> None:
     """If this fails, the title would differ from the recommendation of `compare`."""
     title, lines = choose_design(make_review())
-    assert title == "Keep “fast”: with “safe”, fewer lost writes but more downtime"
-    assert lines == [("Cause", "Most of the difference in lost writes comes from crash (a).")]
+    assert (
+        title
+        == "Keep “fast”: with “safe”, downtime rises from 100 to 300 s, although lost writes fall"
+    )
+    assert lines == [("Cause", "Most of the difference in downtime comes from crash (a).")]
 
 
 def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
@@ -96,12 +99,12 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     review.annual["fast", "any"] = make_year(100, 500, lost_error=2000)
     decide(review)
     title, _ = choose_design(review)
-    assert title == "Keep “fast”: with “safe”, downtime rises from 1.7 to 5 min a year"
+    assert title == "Keep “fast”: with “safe”, downtime rises from 100 to 300 s a year"
 
     review.annual = dict(reversed(review.annual.items()))
     decide(review)
     title, _ = choose_design(review)
-    assert title == "Choose “fast”: less downtime, but perhaps more lost writes"
+    assert title == "Choose “fast”: downtime falls from 300 to 100 s a year"
 
     review.plan.slo = None
     review.plan.prices = SimpleNamespace(host=0, minute=0)
@@ -113,7 +116,7 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
 def test_a_title_warns_of_a_design_that_loses_a_failover() -> None:
     """If this fails, a page would weigh a design without saying that it never fails over."""
     title, _ = choose_design(decide(make_review(), fatal="safe"))
-    assert title.endswith("with “safe”, fewer lost writes but no failover")
+    assert title.endswith("downtime rises from 100 to 300 s, and nothing fails over")
 
 
 def test_a_trade_off_is_named_with_both_sides() -> None:
@@ -124,7 +127,10 @@ def test_a_trade_off_is_named_with_both_sides() -> None:
     review.annual = {(name, "any"): year for name, year in years.items()}
     decide(review)
     title, _ = choose_design(review)
-    assert title == "Keep “fast”: with “safe”, fewer lost writes but more downtime"
+    assert (
+        title
+        == "Keep “fast”: with “safe”, downtime rises from 1.7 to 5 min, although lost writes fall"
+    )
 
 
 @pytest.mark.parametrize(("frequency", "remark"), [

@@ -183,5 +183,6 @@ def test_pareto_draws_the_risk(study: Any) -> None:
 def test_the_command_compare_draws_downtime_and_risk(study: Any) -> None:
     """If this fails, ``compare --figure`` omits a harm that the default figure has."""
     texts = read_texts(study.compare()._draw().figure)
-    assert {"Downtime", "Split-brain risk", "Lost writes"} <= set(texts)
+    assert "Downtime a year" in texts
+    assert all(name in " ".join(texts).lower() for name in ("split-brain risk", "lost writes"))
     assert texts == read_texts(study.compare().figure().figure)

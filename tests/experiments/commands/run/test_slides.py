@@ -55,5 +55,7 @@ def test_a_quorum_with_a_rate_has_annual_rows_for_each_rate(rates, group) -> Non
     """The other rate would have no values, or a quorum without failover would be best."""
     figure = sengu.sweep(BASKET, PROFILE, {QUORUM: [2, 3]} | rates, workers=1).figure().figure
     title = read_title(figure)
-    assert title.startswith("Keep the quorum at 2: with 3, ") and title.endswith("but no failover")
-    require_slide(figure, values=[f"An average year with {group}", "Downtime", "Downtime"])
+    assert title.startswith("Keep the quorum at 2: with 3, ")
+    require_slide(
+        figure, values=[f"An average year with {group}", "Downtime", "Downtime", "no failover"]
+    )

@@ -5,9 +5,10 @@ import pytest
 import sengu
 from sengu.experiments.assessment.analysis import find_weaknesses, judge_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.table.trials import DesignTrials
+from sengu.experiments.commands.base.fault_trials import tabulate_outcomes
 from sengu.experiments.text.outcomes.comparison import list_differing_lines, warn_of_threshold
-from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
-from sengu.experiments.text.outcomes.outcome_table import OutcomeTable, tabulate_outcomes
+from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 
 TWO_SITES = """
 hosts: {app1: fra, app2: ber, db1: fra, db2: ber, w: office}

@@ -5,14 +5,14 @@ import pickle
 import pytest
 
 import sengu
+from sengu.experiments.assessment.table.compared import judge_losses
+from sengu.experiments.assessment.table.trials import DesignTrials
 from sengu.experiments.assessment.verdict.outcome_wording import format_trial_share
 from sengu.experiments.assessment.verdict.verdict import design_verdict
+from sengu.experiments.commands.base.fault_trials import tabulate_outcomes
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.outcomes.placements import INITIAL
-from sengu.experiments.scorecard.trials import judge_losses
 from sengu.experiments.text.outcomes import outcome_table
-from sengu.experiments.text.outcomes.outcome_rows import DesignTrials
-from sengu.experiments.text.outcomes.outcome_table import tabulate_outcomes
 from tests.support.made_up_trials import (
     DOWN,
     HALF_DOWN,
@@ -158,7 +158,8 @@ def test_a_worse_placement_has_a_row_of_its_own(fault, initial, moved, lines):
         ([QUICK] * 100, [QUICK] * 99 + [DOWN], False),
         ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 93 + [DOWN] * 7, False),
         ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 60 + [DOWN] * 40, True),
-        ([QUICK], [outage(25)], False),
+        ([QUICK], [outage(25)], True),
+        ([QUICK], [outage(22)], False),
         ([outage(6, writes_lost=5900)], [outage(31)], False),
         ([outage(6, writes_lost=5900)], [outage(200)], True),
         ([DOWN], [SLOW], False),
@@ -192,7 +193,7 @@ def test_designs_differ_if_one_placement_does():
         verdicts.append(design_verdict(TWO.spec, tables[INITIAL], [], evidence=tables))
 
     (row,) = tabulate(*verdicts).rows
-    assert row.differs and not row.gets_worse
+    assert row.differs and row.gets_worse
 
 
 def test_hosts_that_differ_by_chance_share_a_row():

@@ -3,9 +3,18 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from sengu.experiments.outcomes.comparison import (
+    MARKS,
+    WIDE,
+    Margins,
+    Quantity,
+    compare_results,
+    is_worse,
+)
+from sengu.experiments.outcomes.fault_result import FATAL, Harm
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.outcomes.trial_summary import FATAL, Harm, TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 
 
@@ -66,28 +75,40 @@ class OutcomeCell(NamedTuple):
         """Whether the trials of a placement end in different ways."""
         return any(trials.varies for trials in self.stated.values())
 
-    def list_worse_placements(self, other: OutcomeCell | None) -> list[Placement]:
+    @property
+    def harmful_placements(self) -> list[Placement]:
+        """The placements that add a harm to the initial one, even if they repeat each other."""
+        return [key for key, trials in self.trials.items() if _adds_harm(trials, self.initial)]
+
+    def list_worse_placements(
+        self, other: OutcomeCell | None, margins: Margins = MARKS
+    ) -> list[Placement]:
         """Return the placements in which the fault does clearly more harm than in another design.
 
-        ``other`` is None if that design lacks the fault's target.
+        ``other`` is None if that design lacks the fault's target. A placement that it cannot have
+        must be worse than all of its own.
         """
         if other is None:
             return [placement for placement, trials in self.stated.items() if trials.harms]
 
-        worse = [INITIAL] if self.initial.is_worse(other.initial) else []
-        for placement in self.moved:
-            if all(map(self.trials[placement].is_worse, other.stated.values())):
+        worse = []
+        for placement in (INITIAL, *self.harmful_placements):
+            same = other.trials.get(placement)
+            earlier = [same] if same else other.stated.values()
+            if all(is_worse(each, self.trials[placement], margins) for each in earlier):
                 worse.append(placement)
         return worse
 
-    def is_worse(self, other: OutcomeCell | None) -> bool:
+    def is_worse(self, other: OutcomeCell | None, margins: Margins = MARKS) -> bool:
         """Return whether the fault does clearly more harm than in another design."""
-        return bool(self.list_worse_placements(other))
+        return bool(self.list_worse_placements(other, margins))
 
 
 def _adds_harm(moved: TrialSummary, other: TrialSummary) -> bool:
     """Return whether the trials of another placement would understate those after a failover."""
-    if moved.is_worse(other) or (moved.loses_writes and not other.loses_writes):
+    difference = compare_results(other, moved, WIDE)
+    is_minor = difference.deciding is Quantity.WAIT and other.is_usually_fatal
+    if (difference.mark == "worse" and not is_minor) or (moved.loses_writes > other.loses_writes):
         return True
 
     # The fault hits a master only once it has moved, and users then wait longer.
