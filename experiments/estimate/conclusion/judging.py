@@ -164,7 +164,7 @@ def _measure_effect(step: OptionStep) -> tuple[float, float, str]:
 def _judge_lead(choice: Choice, leader: ComparedOption) -> Outcome:
     advice = choice.advice
     assert advice is not None
-    if advice.design:
+    if advice.design == leader.name:
         return "best"
 
     beats = advice.evidence.has_decisive_advantage

@@ -1,7 +1,7 @@
 """The leader of a comparison, and the step from the reference that describes it.
 
 The *reference* is the first design. A design is *safe* if it loses no failover that the reference
-has. Annual means hardly show such a loss, so a safe design leads unless another is recommended.
+has. Annual means hardly show such a loss, so a safe design leads even if another dominates it.
 """
 
 from collections.abc import Collection, Sequence
@@ -70,8 +70,8 @@ def find_lead(evidence: Evidence, contenders: Sequence[str], unsafe: Collection[
 def _list_eligible(
     evidence: Evidence, contenders: Sequence[str], unsafe: Collection[str]
 ) -> Sequence[str]:
-    """Return the designs that may lead: the recommended one, or else the best safe ones."""
-    if len(contenders) == 1 or set(contenders).isdisjoint(unsafe):
+    """Return the designs that may lead: the contenders, or else the best safe ones."""
+    if set(contenders).isdisjoint(unsafe):
         return contenders
 
     safe = [design for design in evidence.designs if design not in unsafe]

@@ -213,5 +213,5 @@ def test_a_lost_failover_is_a_cost_in_the_title() -> None:
     points = given_sweep(["a", "b"], {DOWNTIME: [100, 60]}, staying_down=["b"])
     assert (
         title_of_sweep(points, [DOWNTIME])
-        == "Choose “b”: downtime falls from 100 to 60 min, but nothing fails over"
+        == "Keep “a” for automatic failover; “b” would cut downtime from 100 to 60 min"
     )

@@ -244,7 +244,7 @@ def test_every_setting_that_must_change_is_named():
         (
             [9, 2, 15],
             ["x=2"],
-            "Set the x to 2: downtime falls from 9 to 2 min, but nothing fails over",
+            "Set the x to 1 for automatic failover; 2 would cut downtime from 9 to 2 min",
         ),
         ([9, 9, 9], [], "No x is clearly better"),
     ],

@@ -198,13 +198,12 @@ def test_the_order_of_the_values_does_not_count_without_todays(generated, error,
 
 @many_examples
 @given(st.lists(rows, min_size=2, max_size=5), errors)
-def test_a_design_that_loses_a_failover_leads_only_if_it_is_recommended(generated, error):
+def test_a_design_that_loses_a_failover_never_leads(generated, error):
     """A quorum that stops all failovers would get the headline of a trade-off."""
     designs = {f"d{number}": row for number, row in enumerate(generated)}
     advice = conclude(build(designs, error)).main.advice
     safe = [name for name in advice.contenders if designs["d0"][1] or not designs[name][1]]
-    if not advice.design:
-        assert designs["d0"][1] or not designs[advice.lead.leader][1]
+    assert designs["d0"][1] or not designs[advice.lead.leader][1]
 
     def weigh_design(name):
         return sum(weigh(metric, mean) for metric, mean in designs[name][0].items())

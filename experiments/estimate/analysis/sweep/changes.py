@@ -257,7 +257,8 @@ class SweptPoints:
     def list_unsafe(self, designs: Sequence[str], today: str | None) -> list[str]:
         """Return those of some designs that lose a failover which today's design has.
 
-        If nothing is known of that, it is taken to have the failovers of all of them.
+        If nothing is known of that, it is taken to have the failovers of all of them. A single
+        point of failure that only moves to another host loses none.
         """
         if self.outages is None:
             return []
@@ -271,7 +272,13 @@ class SweptPoints:
             self.inputs[name] for name in ([today] if today else designs) if name in self.inputs
         ]
         hosts = {*each.design.hosts for each in owners} or {*each for each in fatal.values()}
-        return [design for design in designs if loses_failover(fatal[design], accepted, hosts)]
+        losing = [design for design in designs if loses_failover(fatal[design], accepted, hosts)]
+        master = {self.outages.host}.difference(accepted)
+        return [
+            design
+            for design in losing
+            if len(fatal[design]) > len(accepted) or not master.isdisjoint(fatal[design])
+        ]
 
     @property
     def all_lose_a_failover(self) -> bool:
