@@ -49,7 +49,7 @@ def build_incident_row(row: ComparedFault, points: SweptPoints, choice: Choice) 
         if result.has_wait:
             cell = _describe_wait(name, result, judged, in_minutes=in_minutes)
         else:
-            cell = _describe_harm(name, result, judged, is_death=is_death)
+            cell = _describe_harm(name, row, judged, is_death=is_death)
 
         # A study that recorded its cells shows them whole.
         remarks = cell.remarks[:1] if row.marks is None else cell.remarks
@@ -97,12 +97,17 @@ def _describe_wait(
 
 
 def _describe_harm(
-    design: str, result: FaultResult, judged: set[Quantity | None], *, is_death: bool
+    design: str, row: ComparedFault, judged: set[Quantity | None], *, is_death: bool
 ) -> GridCell:
     """Return the usual lasting harms, with what ends them and the first rarer outcome."""
+    result = row.results[design]
     usual = list(filter(result.is_usual, IN_ORDER_OF_TIME))
-    text = ", ".join(_name_with_share(result, harm) for harm in usual)
     clauses = list(_describe_end(result, usual[0]))
+
+    # An outage that begins with the repair comes last, where the remark says so.
+    is_late = result.is_down_after_repair and row.marks is None
+    named = sorted(usual, key=lambda harm: is_late and harm is Harm.DOWN)
+    text = ", ".join(_name_with_share(result, harm) for harm in named)
 
     if usual == [Harm.DOWN]:
         # A share of the trials must not follow a share of the users: "half down in 1 of 2".

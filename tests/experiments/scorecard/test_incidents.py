@@ -49,6 +49,12 @@ def test_an_outage_that_an_operator_would_end_says_so():
     assert cell.remarks == ["until an operator acts"]
 
 
+def test_an_outage_that_begins_with_the_repair_is_named_last():
+    """The second master would seem to appear only after the repair."""
+    (cell,) = read_cells([replace(DOWN, one_master="after repair")], is_down_after_repair=True)
+    assert (cell.text, cell.remarks) == ("two masters, down", ["after the repair"])
+
+
 def test_a_fault_without_an_outage_needs_no_further_trials():
     """The same new outage would be marked in one row, and not in the next."""
     cells = read_cells([NONE] * 8, [NONE] * 3 + [outage(11)] * 27)

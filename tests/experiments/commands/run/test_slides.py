@@ -29,12 +29,14 @@ def test_three_designs_count_from_today() -> None:
         "third site": today.set("hosts.ops", "lille"),
         "quorum 3": today.set(QUORUM, 3),
     }
-    results = sengu.run(designs, PROFILE, workers=1)
+    # A third site is a trade-off only where links fail one at a time.
+    single_links = ["profile.faults.zone-cut.whole-site=0"]
+    results = sengu.run(designs, PROFILE, settings=single_links, workers=1)
     comparison = results.compare()
     assert comparison.best is None
     for picture in (comparison.figure(), comparison.figure("nines"), results.figure()):
         title = read_title(picture.figure)
-        assert title.startswith("Choose “third site”: ") and title.endswith("but more downtime")
+        assert title.startswith("Choose “third site”: ") and title.endswith("but downtime rises")
     assert "1 more site" in read_texts(comparison.figure().figure)
 
     for kind in ("differences", "ccdf", "waterfall"):
