@@ -22,6 +22,7 @@ _CONTAINERS: Final[dict[str, Callable[[list[Any]], object]]] = {
     "tuple": tuple,
     "list": list,
     "dict": dict,
+    "frozendict": frozendict,
     "frozenset": frozenset,
     "range": lambda items: range(*items),
     # `sengu check` imports this module, and must not wait for NumPy.
@@ -48,7 +49,7 @@ def _list_items(value: Any) -> Iterable[object]:
     kind: type = type(value)
     if kind is tuple or kind is list:
         return tuple(value)
-    if kind is dict:
+    if kind is dict or kind is frozendict:
         return tuple(value.items())
     if (names := list_fields(kind)) is not None:
         return [getattr(value, name) for name in names]
@@ -79,10 +80,10 @@ def list_fields(kind: type) -> tuple[str, ...] | None:
     """Return the fields of one of sengu's own record types; None for any other type."""
     if not kind.__module__.startswith("sengu."):
         return None
-    if dataclasses.is_dataclass(kind):
-        return tuple(field.name for field in dataclasses.fields(kind))
     if issubclass(kind, BaseModel):
         return tuple(kind.model_fields)
+    if dataclasses.is_dataclass(kind) and not hasattr(kind, "_fields"):
+        return tuple(field.name for field in dataclasses.fields(kind))
     return getattr(kind, "_fields", None)
 
 

@@ -20,6 +20,11 @@ _GAP_S: Final = Margin(share=2 / 3, amount=20.0)
 class TrialSummary(FaultResult):
     """A `FaultResult` that still has its trials, for their causes and their data stores."""
 
+    _fields = ("outcome",)
+    """What the cache stores; the rest follows from it."""
+
+    outcome: FaultOutcome
+
     def __init__(self, outcome: FaultOutcome) -> None:
         self.outcome = outcome
         trials = outcome.trials

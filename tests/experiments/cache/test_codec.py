@@ -18,6 +18,7 @@ from tests.support.shipped_specs import design_of, profile_of
 VALUES = [
     *(None, True, 1, 1.0, np.float64(1), "1", 0.0, -0.0, 0.1 + 0.2, math.inf, math.nan, 2**70),
     *((1,), [1], frozenset([1]), np.ones(1), np.zeros(0), {1: 2, (3,): 4}, {(3,): 4, 1: 2}),
+    *(frozendict({1: 2}), {1: 2}),
     *(np.ones(1, np.int64), np.ones((1, 1)), np.zeros((0, 3)), np.arange(6.0).reshape(2, 3) / 7),
     Cause("{} and {}", (("a", "é"), Cause("nested", key="inner")), key="outer"),
 ]
