@@ -15,11 +15,6 @@ from sengu.experiments.errors import StudyRefused
 from sengu.experiments.estimate.analysis.loads import Balance
 from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.estimate.fault_trials import (
-    ComparedFault,
-    FaultTrials,
-    LossVerdicts,
-)
 from sengu.experiments.migration.context import migrate_context
 from sengu.experiments.results.atomic_write import atomic_replace
 from sengu.experiments.results.checksums import digest
@@ -28,6 +23,15 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.spec_json import SPEC
 from sengu.experiments.study.storage import CONTEXT, read_json_object, skip_if_read_only
 from sengu.models.base.spec.remarks import warn_once
+lazy from sengu.experiments.estimate.fault_trials import (
+    ComparedFault,
+    FaultTrials,
+    LossVerdicts,
+)
+
+# Unlike a field's annotation, an alias does not load the module that it names.
+type _Losses = Mapping[str, LossVerdicts]
+type _Faults = Sequence[ComparedFault]
 
 
 @dataclass(frozen=True)
@@ -55,9 +59,9 @@ class StudyContext:
     metrics: tuple[str, ...] = ()
     needs_outages: bool = False
     outages: FailoverOutages | None = None
-    losses: Mapping[str, LossVerdicts] = field(default_factory=dict)
-    compared: Sequence[ComparedFault] = ()
-    fatal: Sequence[ComparedFault] = ()
+    losses: _Losses = field(default_factory=dict)
+    compared: _Faults = ()
+    fatal: _Faults = ()
     fatal_today: Sequence[str] | None = None
     needs_loads: bool = False
     loads: tuple[Balance, ...] = ()

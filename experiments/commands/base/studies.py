@@ -27,7 +27,6 @@ from sengu.experiments.display.progress import (
 from sengu.experiments.errors import StudyError, StudyRefused, describe_choices
 from sengu.experiments.estimate.analysis.loads import read_balances
 from sengu.experiments.estimate.context import StudyContext, save_context
-from sengu.experiments.estimate.fault_trials import FaultTrials
 from sengu.experiments.estimate.frequent_faults import list_excessive_faults, refuse_frequent_faults
 from sengu.experiments.estimate.lasting_outages import find_lasting_outages
 from sengu.experiments.estimate.result import PlannedYears, StudyResult
@@ -72,6 +71,7 @@ from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.clock import YEAR_NS, to_seconds
 lazy from sengu.experiments.commands.base.fault_trials import try_faults
 lazy from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study, group_points
+lazy from sengu.experiments.estimate.fault_trials import FaultTrials
 lazy from sengu.experiments.text.estimates.interim_means import InterimMeans
 
 _INTERRUPTED: Final[list[Scratch]] = []

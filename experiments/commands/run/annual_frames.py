@@ -38,7 +38,6 @@ from sengu.experiments.estimate.analysis.periods import (
     PERIODS,
 )
 from sengu.experiments.estimate.analysis.promise import AT_MOST, PERIODS_A_YEAR, Promise
-from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
     read_sweep_points,
@@ -63,6 +62,7 @@ from sengu.experiments.text.estimates.comparison_table import (
 )
 from sengu.models.base.unlisted import unlisted
 from sengu.sim.clock import NS_PER_S
+lazy from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 
 
 @unlisted("slo_results")

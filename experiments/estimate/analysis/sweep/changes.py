@@ -22,7 +22,6 @@ from sengu.experiments.estimate.analysis.sweep.metrics import (
 from sengu.experiments.estimate.analysis.verdict import SignTestCounts
 from sengu.experiments.estimate.decisions.lead import loses_failover
 from sengu.experiments.estimate.decisions.materiality import is_material
-from sengu.experiments.estimate.fault_trials import ComparedFault, LossVerdicts
 from sengu.experiments.estimate.swept_parts import find_swept_stores
 from sengu.experiments.results.margins import NOTABLE_S, judge_trials
 from sengu.experiments.results.metrics import (
@@ -40,11 +39,16 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.base.spec.blocks import find_hypothetical, iter_blocks
 from sengu.sim.distributions import Distribution, Weibull
 from sengu.sim.distributions.text import describe_shape
+lazy from sengu.experiments.estimate.fault_trials import ComparedFault, LossVerdicts
 
 if TYPE_CHECKING:
     from sengu.experiments.estimate.failover_outages import FailoverOutages
     from sengu.experiments.estimate.result import StudyResult
     from sengu.experiments.study.plan import StudyPoint
+
+# Unlike a field's annotation, an alias does not load the module that it names.
+type _Losses = Mapping[str, LossVerdicts]
+type _Faults = Sequence[ComparedFault]
 
 _EVENTS: Final = (FAILOVERS_FALSE, *REPORTED_COUNTERS)
 
@@ -108,9 +112,9 @@ class SweptPoints:
     settings: Sequence[str] = ()
     inputs: Mapping[str, StudyPoint] = field(default_factory=dict)
     stores: Sequence[str] = ()
-    losses: Mapping[str, LossVerdicts] = field(default_factory=dict)
-    compared: Sequence[ComparedFault] = ()
-    fatal: Sequence[ComparedFault] = ()
+    losses: _Losses = field(default_factory=dict)
+    compared: _Faults = ()
+    fatal: _Faults = ()
     fatal_today: Sequence[str] | None = None
     profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
