@@ -87,7 +87,8 @@ def plot(
             true-failovers, false-removals, detection-time, failover-outage, overload,
             busiest-share, peak-load or a JSON key; A,B draws two. Of the named ones, nines takes
             up to four, and heat and pareto one.
-        rows: for timeline and names, the maximum number of rows. Default: 8.
+        rows: for timeline and names, the maximum number of rows. Default: 8. The rows of a
+            scorecard are chosen in Python.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.
         ylabel: replace the heading above a panel, once for each panel.

@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final, NamedTuple
 
 import sengu
-from sengu.experiments.advice.search.restarted_managers import list_disarming_chains
+from sengu.experiments.advice.search.disarmed_failovers import list_disarming_chains
 from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.differences.annual_effect import weigh_year

@@ -24,7 +24,7 @@ def test_only_a_table_of_format_6_needs_no_label(number, stores, label):
 
 def test_a_sweep_keeps_its_requested_metrics():
     """A sweep that asked for a metric under its earlier name would not open."""
-    context = migrate_context({"metrics": ["failovers-false"], "outages": None})
+    context = migrate_context({"metrics": ["failovers-false"], "outages": None}, document={})
     assert [find_swept_metric(word) for word in context["metrics"]] == [FAILOVERS_FALSE]
 
 

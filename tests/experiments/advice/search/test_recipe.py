@@ -223,7 +223,8 @@ def test_a_setting_that_leaves_no_fatal_loss_is_a_step(monitor, writes_cost_s, i
     design = parse_design(f"""
         hosts: {{east: [db1, web1], west: [db2, web2], north: [ops]}}
         mysql: {{db: [db1, db2]}}
-        mysqlfailover: {{monitor: {{host: {monitor}, tcp-retries2: 5, tcp-syn-retries: 2}}}}
+        mysqlfailover:
+          monitor: {{host: {monitor}, force: yes, tcp-retries2: 5, tcp-syn-retries: 2}}
         consul: [db1, db2, ops]
         applications:
           web: {{instances: [web1, web2], stores: {{db: {{resolver: consul, read-timeout: 5s}}}}}}

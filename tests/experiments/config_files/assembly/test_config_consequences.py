@@ -234,7 +234,7 @@ ELSEWHERE = {
     "old-master-not-fenced",  # test_design_findings.py
     "monitor-on-watched-server",  # test_monitor_placement.py
     "candidates-stop-monitor",  # test_candidates.py
-    "monitor-restarts-disarmed",  # test_restarted_managers.py
+    "monitor-restarts-disarmed",  # test_disarmed_failovers.py
     "relay-log-discarded",  # test_orchestrator.py
     "down-after-too-short",  # test_sentinel_second_failover.py
 }

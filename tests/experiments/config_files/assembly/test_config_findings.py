@@ -127,7 +127,7 @@ RIGHT = {
     "a section of mysqldump": {
         "server": "[mysqld]\ngtid_mode = ON\nenforce_gtid_consistency = ON\nlog_bin\n"
         "log_slave_updates\nmaster_info_repository = TABLE\n[mysqldump]\nquick",
-        "monitor": "mysqlfailover --master=root@db1 --slaves=root@db2 --exec-before=fence.sh",
+        "monitor": "mysqlfailover --master=root@db1 --slaves=root@db2 --exec-before=fence --force",
     },
     "a placeholder for all members": {"patroni": "scope: a\netcd3: {hosts: '{{ members }}'}"},
     "Galera, which agrees on each write": {

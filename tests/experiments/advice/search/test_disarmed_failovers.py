@@ -5,9 +5,9 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 
+from sengu.experiments.advice.search.disarmed_failovers import list_disarming_chains
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.required_steps import add_required_steps, is_needed
-from sengu.experiments.advice.search.restarted_managers import list_disarming_chains
 from sengu.experiments.advice.steps.step import get_settings
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.changes import candidate_fixes, guessed_fixes
