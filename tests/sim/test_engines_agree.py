@@ -6,12 +6,9 @@ import pytest
 
 from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.spec.shipped import shipped
-from sengu.sim.distributions import Exponential
-from sengu.sim.streams import Streams
 from tests.support.parameters import slow_unless
 from tests.support.shipped_specs import profile_of
 from tests.validation.consistency.engines import (
-    Accelerated,
     compare_engines,
     first_difference,
     make_stressed_run,
@@ -72,21 +69,6 @@ def test_stress_multiplies_rates_and_leaves_durations() -> None:
         assert stormy.faults[cause].lasts == fault.lasts
     with pytest.raises(ValueError, match="factor must be positive"):
         stress(calm, 0)
-
-
-def test_an_accelerated_distribution_is_scaled() -> None:
-    """If this fails, stressed faults would not follow the profile's distribution, scaled
-    in time.
-    """
-    base = Exponential(1000.0)
-    accelerated = Accelerated(base, 4)
-    assert accelerated.median_s == base.median_s / 4
-    assert accelerated.quantile(0.3) == base.quantile(0.3) / 4
-    assert accelerated.cdf(100.0) == base.cdf(400.0)
-    assert accelerated.residual_at(0.2, 0.7) == base.residual_at(0.2, 0.7) / 4
-    stream, twin = (Streams(1, 0).stream("a") for _ in range(2))
-    assert accelerated.sample_ns(stream) == round(base.sample_ns(twin) / 4)
-    assert accelerated.first_residual_ns(stream) == round(base.first_residual_ns(twin) / 4)
 
 
 def test_a_difference_is_shown_with_context() -> None:

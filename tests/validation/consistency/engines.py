@@ -18,10 +18,7 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.workers.pool import map_in_order, process_pool
 from sengu.sim.clock import from_seconds
-from sengu.sim.distributions import Distribution
-from sengu.sim.distributions.base import SamplingMixin
 from sengu.sim.engine import Engine
-from sengu.sim.streams import Stream
 from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
 
@@ -30,54 +27,11 @@ COST_COLUMN: Final = "kernel_events"
 """The only result column in which engines may differ."""
 
 
-@dataclass(frozen=True, slots=True)
-class Accelerated(SamplingMixin):
-    """A distribution whose samples are those of another, divided by ``factor``."""
-
-    distribution: Distribution
-    factor: float
-
-    @property
-    def mean_s(self) -> float:
-        """The mean in seconds."""
-        return self.distribution.mean_s / self.factor
-
-    @property
-    def median_s(self) -> float:
-        """The median in seconds."""
-        return self.distribution.median_s / self.factor
-
-    def cdf(self, x_s: float) -> float:
-        return self.distribution.cdf(x_s * self.factor)
-
-    def quantile(self, u: float) -> float:
-        return self.distribution.quantile(u) / self.factor
-
-    def mean_left_s(self, age_s: float) -> float:
-        return self.distribution.mean_left_s(age_s * self.factor) / self.factor
-
-    def residual_at(self, u: float, v: float) -> float:
-        return self.distribution.residual_at(u, v) / self.factor
-
-    def sample_ns(self, stream: Stream) -> int:
-        # Sample the wrapped distribution, not its quantile: a replayed trace has its own order.
-        return round(self.distribution.sample_ns(stream) / self.factor)
-
-    def first_residual_ns(self, stream: Stream) -> int:
-        return round(self.distribution.first_residual_ns(stream) / self.factor)
-
-
 def stress(profile: ProfileSpec, factor: float) -> ProfileSpec:
     """Return the profile with all fault rates multiplied by ``factor``; durations are unchanged."""
     if factor <= 0:
         raise ValueError(f"factor must be positive, not {factor}")
-    faults = {
-        # Faults that are triggered by a boot scale with the boot rate.
-        cause: fault
-        if fault.every is None
-        else fault.model_copy(update={"every": Accelerated(fault.every, factor)})
-        for cause, fault in profile.faults.items()
-    }
+    faults = {cause: fault.scale_rate(factor) for cause, fault in profile.faults.items()}
     return profile.model_copy(update={"faults": faults})
 
 
