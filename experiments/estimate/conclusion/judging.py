@@ -27,6 +27,9 @@ from sengu.experiments.results.summary import DesignSummary
 MAX_CANDIDATES: Final = 10
 """Heuristic: the rule compares each two values, so it gets only the least harmful of many."""
 
+_SITE_GAIN_S: Final = 60.0
+"""Heuristic: the weighted harm that a choice must save a year, if it makes a site's loss fatal."""
+
 
 def conclude(
     points: SweptPoints, asked: Sequence[Metric] = (), decided: Metric | None = None
@@ -94,8 +97,12 @@ def _recommend(
     if len(real) < 2 or points.varies_only_rates or points.all_lose_a_failover:
         return None
 
-    today = next((option.name for option in real if option.is_current), None)
+    current = next((option for option in real if option.is_current), None)
+    today = current.name if current else None
     unsafe = points.list_unsafe([option.name for option in real], today)
+    if current:
+        others = [option for option in real if option.name not in unsafe]
+        unsafe += [option.name for option in others if _gives_up_site(points, current, option)]
     if len(unsafe) == len(real):
         unsafe = []
 
@@ -107,6 +114,17 @@ def _recommend(
     candidates = [first, *others][: MAX_CANDIDATES if points.names else None]
     compared = [option.summary.point for option in candidates]
     return recommend(points.estimates, compared, decided, unsafe=unsafe)
+
+
+def _gives_up_site(points: SweptPoints, today: ComparedOption, option: ComparedOption) -> bool:
+    """Return whether an option survives the loss of fewer sites than today's, for a small gain."""
+    if today.name not in points.losses or today.name not in points.inputs:
+        return False
+
+    sites = set(points.inputs[today.name].design.sites)
+    before, after = (sites.intersection(points.losses[each.name].fatal) for each in (today, option))
+    gain_s = weigh_summary(today.summary) - weigh_summary(option.summary)
+    return len(after) > len(before) and gain_s <= _SITE_GAIN_S
 
 
 def _lacks_years(points: SweptPoints, advice: Recommendation) -> bool:
