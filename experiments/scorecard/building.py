@@ -297,7 +297,8 @@ class ScorecardBuilder:
         if owners != ["profile"]:
             quoted = join_words([f"“{owner}”" for owner in owners])
             text = f"the {rates} of {quoted}"
-        return f"{self.names.subject}, with {text}." if self.names.subject else f"With {text}."
+        subject = self.names.subject
+        return f"Design: {subject}, with {text}." if subject else f"With {text}."
 
     def _list_cautions(self, shown: Sequence[ComparedFault]) -> list[str]:
         """Return the cautions. A column says that it is hypothetical, unless all of them are."""
@@ -319,5 +320,6 @@ def _name_design(result: StudyResult) -> str:
     if 0 < len(caption) <= MAX_TITLE:
         return caption
 
-    name = label_name(context.base) or "The design"
-    return f"{name}, changed" if ", with " in context.caption and "=" not in name else name
+    name = label_name(context.base)
+    is_changed = ", with " in context.caption and "=" not in name
+    return f"{name}, changed" if name and is_changed else name

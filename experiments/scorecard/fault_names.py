@@ -115,7 +115,7 @@ def name_item(cause: str, target: str, inputs: StudyPoint | None) -> str:
 
 def _describe_entry(fault: FaultSpec, target: str, design: DesignSpec, detail: int) -> str:
     template = _TEMPLATES.get(fault.fault) or template_of(fault.fault)
-    subject = _name_one(target, fault, design) if target else name_target(fault)
+    subject = _name_subject(target, fault, design)
 
     median_s = fault.lasts.quantile(0.5) if fault.lasts else None
     is_plain = fault.fault in ("down", "cut") and (median_s or _BRIEF_S) >= _BRIEF_S and not detail
@@ -124,12 +124,28 @@ def _describe_entry(fault: FaultSpec, target: str, design: DesignSpec, detail: i
         template = "{} goes down"
     elif fault.fault == "cut" and target in design.sites:
         template = "{} is cut off"
+    elif not target and len(design.sites) > 2 and fault.whole_site and not fault.together:
+        subject = "a site" if fault.whole_site == 1 else "a link or a whole site"
+        template = "{} is cut off"
 
     if median_s is None or is_plain:
         return template.format(subject)
 
     length = next((words for limit_s, words in _LENGTHS_S.items() if median_s < limit_s), "days")
     return f"{template.format(subject)} for {format_seconds(median_s) if detail > 1 else length}"
+
+
+def _name_subject(target: str, fault: FaultSpec, design: DesignSpec) -> str:
+    """Name the subject of an item. A noun comes first, since its first letter is capitalised."""
+    if target:
+        return _name_one(target, fault, design)
+    if isinstance(fault.on, str) or len(fault.on) > _MAX_NAMED_TARGETS:
+        return name_target(fault)
+
+    names = [_name_one(each, fault, design) for each in fault.on]
+    return (
+        f"each of {join_words(names)}" if fault.together and names[1:] else join_words(names, "or")
+    )
 
 
 def _name_one(target: str, fault: FaultSpec, design: DesignSpec) -> str:

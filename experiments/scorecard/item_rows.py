@@ -43,8 +43,10 @@ def build_item_rows(
         return GridRow(capitalise_first(label), cells, "item", frequency=frequency, part_of=part_of)
 
     for item in items:
-        owner = next(o for o, amount in zip(options, item.amounts, strict=True) if amount)
-        label = name_item(item.cause, item.target, points.find_inputs(owner.summary))
+        owners = [o.summary for o, amount in zip(options, item.amounts, strict=True) if amount]
+        inputs = filter(None, map(points.find_inputs, owners))
+        widest = max(inputs, key=lambda each: len(each.design.sites), default=None)
+        label = name_item(item.cause, item.target, widest)
         yield build_row(label, item.amounts, format_rate(item.per_year) if item.per_year else "")
 
     rests: list[float | None] = []

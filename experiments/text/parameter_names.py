@@ -168,7 +168,7 @@ def _phrase_value(name: str, value: str) -> str:
     if name == _SCALE:
         return f"failure rates \N{MULTIPLICATION SIGN} {value}"
     if name.endswith(" distribution"):
-        return f"{quote_label(value)} for {name.removesuffix(' distribution')}"
+        return f"{quote_label(value)} as the {name}"
     return _RECONNECT_LABELS.get(value, "") if name == _RECONNECT else ""
 
 

@@ -11,6 +11,7 @@ from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.fault_trials import LossVerdicts
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE, FAILOVERS_TRUE, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
+from sengu.experiments.scorecard.fault_names import name_item
 from sengu.experiments.study.plan import StudyPoint
 from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
 from tests.support.figure_texts import read_texts, read_title
@@ -75,7 +76,18 @@ def test_a_tie_names_the_hardware_that_one_design_saves():
     assert read_row(scorecard, "Needs") == ["", "2 fewer hosts"]
 
 
-def test_a_fatal_loss_of_a_site_is_a_cost_that_decides_nothing():
+def test_a_small_gain_does_not_pay_for_a_fatal_loss_of_a_site():
+    """A higher quorum would give up a zone's failover to save a few lost writes."""
+    changes = {"a": {}, "b": {}}
+    points = build([1, 0.5], changes, losses={"a": survive(), "b": survive("west")})
+    assert conclude(points).main.advice.lead.leader == "a"
+    assert conclude(points).best is None
+
+    moved = build([1, 0.5], changes, losses={"a": survive("east"), "b": survive("west")})
+    assert conclude(moved).best == "b"
+
+
+def test_a_fatal_loss_of_a_site_is_a_cost_of_a_large_gain():
     """A design would be chosen without a word on the site that it cannot lose."""
     points = build([20, 5], {"a": {}, "b": {}}, losses={"a": survive(), "b": survive("west")})
     assert conclude(points).best == "b"
@@ -244,3 +256,24 @@ def test_a_column_lists_only_a_few_settings_or_moves(settings, notes):
     """A heading would miscount the servers of another architecture, or end in "and 19 more"."""
     scorecard = scorecard_of(build([9, 9], {"a": {}, "b": settings}))
     assert scorecard.grid.columns[1].notes == notes
+
+
+@pytest.mark.parametrize(
+    ("settings", "rates", "name"),
+    [
+        ({}, "two-regions", "a link between sites is cut"),
+        (MORE_SITES, "two-regions", "a link or a whole site is cut off"),
+        (MORE_SITES, "office-line", "a site is cut off"),
+    ],
+)
+def test_an_item_says_if_whole_sites_are_cut_off(settings, rates, name):
+    """The row would blame single links for the split brains of a third site."""
+    inputs = build([9], {"a": settings}, rates=rates).inputs["a"]
+    assert name_item("zone-cut", "", inputs) == name
+
+
+def test_an_item_does_not_begin_with_the_name_of_a_host():
+    """The row's capital letter would rename the host."""
+    rates = {"faults": {"crash": {"fault": "down", "on": ["db", "b"], "mtbf": "1y", "mttr": "1h"}}}
+    inputs = build([9], {"a": {}}, rates=rates).inputs["a"]
+    assert name_item("crash", "", inputs) == "host db or host b dies"
