@@ -17,11 +17,11 @@ from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.assessment.findings.ranking import rank_findings
 from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
-from sengu.experiments.assessment.table.cells import OutcomeCell
 from sengu.experiments.assessment.verdict.outcome_wording import describe_placement
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.outcomes.clauses import build_clause, hosts_of_masters
+from sengu.experiments.outcomes.comparison import is_worse
 from sengu.experiments.outcomes.failure_modes import (
     REPAIRED_NS,
     FailureMode,
@@ -78,12 +78,9 @@ class _JudgedDesign(NamedTuple):
 
     def find_row(self, mode: FailureMode, placement: Placement) -> FaultOutcome | None:
         """Return a row with all the trials of the verdict, if that has it."""
-        return self.collect_trials(mode).get(placement)
-
-    def collect_trials(self, mode: FailureMode) -> dict[Placement, FaultOutcome]:
-        """Return the verdict's trials of a fault, in each placement."""
         rows = self.verdict.survival.cases
-        return {row.placement: row.outcome for row in rows if row.outcome.mode == mode}
+        by_placement = {row.placement: row.outcome for row in rows if row.outcome.mode == mode}
+        return by_placement.get(placement)
 
 
 class FaultTable:
@@ -172,7 +169,7 @@ class FaultTable:
                 "target": host,
                 "assumed": host in design.assumed_hosts,
                 "cells": [outcome and _serialise_cell(outcome) for outcome in shown],
-                "verdict": self._judge(shown, INITIAL) if is_compared else "",
+                "verdict": _judge_change(*shown) if is_compared else "",
                 "finding": finding and serialise_finding(finding),
             }
             yield harm, row
@@ -204,22 +201,10 @@ class FaultTable:
                 "target": target,
                 "assumed": target in design.assumed_hosts,
                 "cells": [outcome and _serialise_cell(outcome, placement) for outcome in shown],
-                "verdict": self._judge(shown, placement) if len(shown) > 1 else "",
+                "verdict": _judge_change(*shown) if len(shown) > 1 else "",
                 "finding": finding and serialise_finding(finding),
             }
             yield max(outcome.severity for outcome in shown if outcome), row
-
-    def _judge(self, outcomes: Sequence[FaultOutcome | None], placement: Placement) -> str:
-        """Compare a row of the design with that of its baseline."""
-        cells = []
-        for side, outcome in enumerate(outcomes):
-            trials = {placement: outcome} if outcome else {}
-            if outcome and placement != INITIAL:
-                trials = self._judged[side].collect_trials(outcome.mode) | trials
-            cells.append(OutcomeCell.of(trials) if INITIAL in trials else None)
-
-        current, before = cells
-        return _judge_change(before, current, placement)
 
     def _select_trials(
         self, outcomes: Sequence[FaultOutcome | None], placement: Placement
@@ -313,15 +298,17 @@ def serialise_finding(finding: Finding, *, is_rated: bool = False) -> Json:
     }
 
 
-def _judge_change(
-    before: OutcomeCell | None, current: OutcomeCell | None, placement: Placement
-) -> str:
+def _judge_change(current: FaultOutcome | None, before: FaultOutcome | None) -> str:
     """Return "better", "worse", "trade-off" or "", by the rule of the outcome table."""
     if current is None:
         return ""
 
-    is_worse = placement in current.list_worse_placements(before)
-    is_better = before is not None and placement in before.list_worse_placements(current)
-    if is_worse:
+    new = TrialSummary(current)
+    if before is None:
+        return "worse" if new.harms else ""
+
+    old = TrialSummary(before)
+    is_better = is_worse(new, old)
+    if is_worse(old, new):
         return "trade-off" if is_better else "worse"
     return "better" if is_better else ""

@@ -115,7 +115,8 @@ def test_every_way_in_gives_the_same_mark(case):
 
     cells = sweep.scorecard.frame.query("placement == 'as designed' and design == @after")
     for cell in cells.itertuples():
-        board = _judge_change(*rows[cell.fault].cells, INITIAL)
+        old, new = (each.initial.outcome for each in rows[cell.fault].cells)
+        board = _judge_change(new, old)
         assert board.replace("trade-off", "worse") == cell.mark
         if cell.mark:
             assert changes[cell.fault].difference.mark == cell.mark

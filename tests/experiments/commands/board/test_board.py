@@ -381,6 +381,23 @@ def test_the_table_names_both_sides_of_a_trade_off() -> None:
     assert [row["verdict"] for row in back if row["fault"] == "cut east-west"] == ["trade-off"]
 
 
+def test_a_fatal_fault_that_is_now_survived_is_better() -> None:
+    """If this fails, the largest gain of a third site has no mark, and "changed rows" hides it."""
+    moved = apply_edit(TWO_SITES, {"host": "c", "site": "office"})
+
+    def find_loss(text: str, before: str) -> dict[str, Any]:
+        rows = ask(make_board(before), "/faults", text=text, before=before)["rows"]
+        return next(
+            row for row in rows if row["label"] == "the site west is lost, with b as master"
+        )
+
+    row = find_loss(moved, before=TWO_SITES)
+    now, before = (dict(cell["harms"]) for cell in row["cells"])
+    assert before["down"].startswith("down until repaired") and "down brief" in now
+    assert row["verdict"] == "better"
+    assert find_loss(TWO_SITES, before=moved)["verdict"] == "worse"
+
+
 def test_a_moment_more_is_not_worse() -> None:
     """If this fails, the board counts faults as worse where the review says that none is."""
     quick, slower, slow = (
