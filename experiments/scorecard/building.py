@@ -87,13 +87,14 @@ class ScorecardBuilder:
         options = self.conclusion.main.options
         subject = " / ".join(self.names.words[key] for key in options[0].values)
         columns = [self._build_column(option) for option in options]
+        grid = Grid(subject, columns, list(self._build_sections()))
 
         warnings = self._list_cautions(self._incidents)
         return Scorecard(
             headline=self._headline.text,
-            grid=Grid(subject, columns, list(self._build_sections())),
+            grid=grid,
             notes=list(self._list_notes()),
-            legend=self._write_legend(),
+            legend=self._write_legend(grid),
             source=" ".join([self._describe_inputs(), *warnings[:1]]),
             inputs=self._describe_inputs(),
             cautions=warnings,
@@ -257,12 +258,19 @@ class ScorecardBuilder:
 
     # The footnote
 
-    def _write_legend(self) -> list[str]:
+    def _write_legend(self, grid: Grid) -> list[str]:
+        """Explain the colours that the grid has, and its terms."""
         main = self.conclusion.main
+        reference = "today" if main.reference.is_current else "the shaded column"
+
+        # The tile of a lasting harm has its own colour, whatever its mark.
+        marks = {cell.mark for row in grid.rows for cell in row.cells if not cell.harm}
         parts = []
-        if main.steps:
-            reference = "today" if main.reference.is_current else "the shaded column"
-            parts.append(f"Blue: better than {reference}, orange: worse (95 % confidence).")
+        if "better" in marks:
+            orange = ", orange: worse" if "worse" in marks else ""
+            parts.append(f"Blue: better than {reference}{orange} (95 % confidence).")
+        elif "worse" in marks:
+            parts.append(f"Orange: worse than {reference} (95 % confidence).")
 
         has_risk = any(
             float(each.estimate(SPLIT_BRAIN_RISK) or 0.0) for each in self.points.summaries

@@ -24,7 +24,7 @@ from sengu.experiments.outcomes.comparison import Quantity
 from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, Metric
+from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.scorecard.annual_rows import fit_format, fit_unit, write_level
 from sengu.experiments.scorecard.names import Names
@@ -93,7 +93,7 @@ class HeadlineWriter:
     def propose(self, verdict: str) -> Headline:
         """Return the headline of a decision for the last option."""
         last = self._main.options[-1]
-        headline = self._justify(verdict, last)
+        headline = self._justify(verdict, last, names_risk=True)
         if headline.text == verdict:
             return headline._replace(
                 text=f"{verdict} against single faults; annual figures are tied"
@@ -177,10 +177,13 @@ class HeadlineWriter:
         verb = "Change" if self._main.reference.is_current else "Set"
         return f"{verb} {self.names.assign(leader, 'to', changed)}"
 
-    def _justify(self, verdict: str, leader: ComparedOption) -> Headline:
+    def _justify(
+        self, verdict: str, leader: ComparedOption, *, names_risk: bool = False
+    ) -> Headline:
         """Add the main gain and the main cost of an option to the decision for it.
 
-        The gain is one that the runner-up lacks, if there is such a gain.
+        The gain is one that the runner-up lacks, if there is such a gain. With ``names_risk``, a
+        lower split-brain risk is stated too.
         """
         step = self._main.steps[leader.name]
         gains = _list_deciding(step.gains)
@@ -197,9 +200,20 @@ class HeadlineWriter:
             return Headline(text, leader, step, cost.reasons if cost else ())
 
         text = f"{verdict}: {self._give_reason(step, gain)}"
+        reasons = [gain]
+        risk = next((each for each in step.gains if each.metric == SPLIT_BRAIN_RISK), None)
+        if names_risk and risk and gain.metric != SPLIT_BRAIN_RISK:
+            text += f", and {self._state_lower_risk(step, risk)}"
+            reasons.append(risk)
         if cost:
             text = f"{text.removesuffix(' a year')}, but {cost.text}"
-        return Headline(text, leader, step, [gain, *(cost.reasons if cost else ())])
+            reasons += cost.reasons
+        return Headline(text, leader, step, reasons)
+
+    def _state_lower_risk(self, step: OptionStep, risk: Change) -> str:
+        if len(self.conclusion.choices) > 1:
+            return _compare(risk) + self._name_scope(step, risk)
+        return _state_direction(risk) if float(risk.after or 0.0) else "long split brains end"
 
     def _defend(self, leader: ComparedOption) -> Headline:
         """Argue for an option against its nearest rival that differs clearly, or state the tie."""

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from html import escape
 from typing import Final
 
+from sengu.experiments.display.wrapping import keep_units_attached
 from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.scorecard import colours
 from sengu.experiments.scorecard.grid import Grid, GridCell, GridColumn, GridRow
@@ -15,11 +16,15 @@ _PRINTED: Final = "print-color-adjust: exact; -webkit-print-color-adjust: exact;
 
 
 def render_grid(grid: Grid) -> str:
-    """Return a table in which today's column is shaded, and the chosen one framed."""
+    """Return a table in which today's column is shaded, and the chosen one framed.
+
+    Each cell names its column in attributes, so that a narrow page can rearrange the table.
+    """
     style = f"border-collapse: collapse; background: white; color: {colours.INK}; {_PRINTED}"
     columns = "".join(f'<col style="{_style_column(column)}">' for column in grid.columns)
     heads = "".join(
-        f'<th scope="col" style="{_CELL}">{escape(column.label)}{_render_notes(column.notes)}</th>'
+        f'<th scope="col" {_write_attributes(column)}>'
+        f"{escape(column.label)}{_render_notes(column.notes)}</th>"
         for column in grid.columns
     )
     corner = f'<td style="{_CELL} color: {colours.NOTES}">{escape(grid.subject)}</td>'
@@ -39,6 +44,13 @@ def _style_column(column: GridColumn) -> str:
     return shade + frame
 
 
+def _write_attributes(column: GridColumn) -> str:
+    label = f"{column.label} ({'; '.join(column.notes)})" if column.notes else column.label
+    roles = {"reference": column.is_reference, "chosen": column.is_chosen}
+    classes = " ".join(role for role, applies in roles.items() if applies)
+    return f'class="{classes}" data-label="{escape(label)}" style="{_CELL}"'
+
+
 def _list_rows(grid: Grid) -> Iterator[str]:
     for section in grid.sections:
         if section.heading:
@@ -48,7 +60,11 @@ def _list_rows(grid: Grid) -> Iterator[str]:
 
         for row in section.rows:
             scale = row.scale if row.kind == "total" else 0.0
-            yield _render_label(row) + "".join(_render_cell(cell, scale) for cell in row.cells)
+            cells = (
+                f"<td {_write_attributes(column)}>{_render_cell(cell, scale)}</td>"
+                for column, cell in zip(grid.columns, row.cells, strict=True)
+            )
+            yield _render_label(row) + "".join(cells)
 
 
 def _render_label(row: GridRow) -> str:
@@ -70,14 +86,13 @@ def _render_cell(cell: GridCell, scale: float) -> str:
         frame = "outline: 0.1em solid white; outline-offset: -0.25em;"
         style = f"background: {fill}; color: white; padding: 0.4em 0.7em;"
         style += frame if is_split else ""
-        tile = f'<div style="{style}"><b>{text}</b>{_render_notes(cell.remarks)}</div>'
-        return f'<td style="{_CELL}">{tile}</td>'
+        return f'<div class="tile" style="{style}"><b>{text}</b>{_render_notes(cell.remarks)}</div>'
 
     colour = colours.MARKS[cell.mark]
     if cell.mark:
         text = f'<b style="color: {colour}" title="{cell.mark}">{text}</b>'
     if cell.bounds:
-        text += f' <small style="{_BOUNDS}">({escape(cell.bounds)})</small>'
+        text += f' <small style="{_BOUNDS}">({_escape_amounts(cell.bounds)})</small>'
     if cell.value and scale:
         width = f"width: {100 * cell.value / scale:.0f}%; min-width: 1px; height: 0.5em"
         text += f'<div class="bar" style="{width}; background: {colour}"></div>'
@@ -85,8 +100,12 @@ def _render_cell(cell: GridCell, scale: float) -> str:
     notes = list(cell.remarks)
     if cell.rate_bounds:
         notes.append(f"other rates: {cell.rate_bounds}")
-    return f'<td style="{_CELL}">{text}{_render_notes(notes)}</td>'
+    return text + _render_notes(notes)
+
+
+def _escape_amounts(text: str) -> str:
+    return escape(keep_units_attached(text))
 
 
 def _render_notes(notes: Sequence[str]) -> str:
-    return "".join(f'<span style="{_SMALL}">{escape(note)}</span>' for note in notes)
+    return "".join(f'<span style="{_SMALL}">{_escape_amounts(note)}</span>' for note in notes)

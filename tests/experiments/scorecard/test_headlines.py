@@ -15,7 +15,13 @@ from sengu.experiments.outcomes.fault_result import FATAL, FaultResult, Harm
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.text.parameter_names import name_in_words
-from tests.support.given_sweeps import given_sweep, read_row, scorecard_of, title_of_sweep
+from tests.support.given_sweeps import (
+    compare_points,
+    given_sweep,
+    read_row,
+    scorecard_of,
+    title_of_sweep,
+)
 
 METRICS = (DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST)
 TODAY = (14, 570, 0.12, 26_000)
@@ -338,3 +344,15 @@ def test_a_late_failover_is_not_called_absent(harms, cost):
     options["compared"] = [ComparedFault(lose_host("a"), results)]
     sweep = build({"quorum=2": TODAY, "quorum=3": TODAY}, **options)
     assert scorecard_of(sweep, WORDS).headline == f"Keep the quorum at 2: 3 {cost}"
+
+
+@pytest.mark.parametrize(
+    ("risk", "ending"),
+    [(0.0, ", and long split brains end"), (0.03, ", and the split-brain risk falls"), (0.12, "")],
+)
+def test_a_plan_names_its_gain_against_split_brains(risk, ending):
+    """The main reason for a purchase would be missing, because downtime falls too."""
+    sweep = build({"today": TODAY, "plan": (2, 570 * risk / 0.12, risk, 26_000)})
+    builder = replace(compare_points(sweep), proposal="Make 5 changes")
+    expected = f"Make 5 changes: downtime falls from 14 to 2 min a year{ending}"
+    assert builder.scorecard.headline == expected
