@@ -309,7 +309,8 @@ def render_html_table(
         parts.append(f"<thead>{_render_row(heads, 'th')}</thead>")
     is_bold = dict(enumerate(bold))
     body = (
-        _render_row(row, "th" if is_bold.get(index) else "td") for index, row in enumerate(rows)
+        _render_row(row, "th" if is_bold.get(index) else "td", heads)
+        for index, row in enumerate(rows)
     )
     parts += ["<tbody>", *body, "</tbody></table>"]
     if note:
@@ -317,10 +318,13 @@ def render_html_table(
     return "\n".join(parts)
 
 
-def _render_row(cells: Sequence[str], kind: str) -> str:
-    rendered = (
-        f'<{kind} style="text-align: left">{_escape_lines(cell)}</{kind}>' for cell in cells
-    )
+def _render_row(cells: Sequence[str], kind: str, heads: Sequence[str] = ()) -> str:
+    """Render a row. Its values carry their ``heads``, so that a narrow page can stack them."""
+    labels = dict(enumerate(heads[1:], 1))
+    rendered = []
+    for index, cell in enumerate(cells):
+        label = f' data-label="{escape(labels[index])}"' if labels.get(index) else ""
+        rendered.append(f'<{kind} style="text-align: left"{label}>{_escape_lines(cell)}</{kind}>')
     return f"<tr>{''.join(rendered)}</tr>"
 
 

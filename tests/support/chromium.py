@@ -63,8 +63,7 @@ class Tab:
         self._send("Runtime.enable")
         self._send("Log.enable")
         self._send("Page.enable")
-        self._send("Emulation.setDeviceMetricsOverride", width=width, height=height,
-                 deviceScaleFactor=1, mobile=False)  # fmt: skip
+        self.resize(width, height)
         self.open(address)
 
     def __enter__(self) -> Self:
@@ -98,6 +97,11 @@ class Tab:
         """Load a page."""
         self._send("Page.navigate", url=address)
         self.wait("location.href != 'about:blank' && document.readyState == 'complete'")
+
+    def resize(self, width: int, height: int) -> None:
+        """Set the size of the viewport, which may be smaller than any window."""
+        size = {"width": width, "height": height}
+        self._send("Emulation.setDeviceMetricsOverride", **size, deviceScaleFactor=1, mobile=False)
 
     def find(self, script: str) -> Any:
         """Evaluate a JavaScript expression and return its value."""

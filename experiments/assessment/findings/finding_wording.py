@@ -57,8 +57,11 @@ def describe_heading(finding: Finding) -> str:
     return f"{capitalise_first(annual.faults)}: {annual.share}, {annual.frequency}."
 
 
-def list_details(finding: Finding) -> list[tuple[str, str]]:
-    """Return the lines below the heading, each as a label and a text."""
+def list_details(finding: Finding, *, with_shares: bool = True) -> list[tuple[str, str]]:
+    """Return the lines below the heading, each as a label and a text.
+
+    ``with_shares``: each further fault has its part of the annual figures.
+    """
     details = []
     if finding.annual and finding.reason:
         details.append(_describe_example(finding, finding.annual))
@@ -66,7 +69,8 @@ def list_details(finding: Finding) -> list[tuple[str, str]]:
     details += list_explanations(finding)
 
     other_faults = [
-        f"{name} ({describe_shares(shares)})" for name, shares in finding.other_faults.items()
+        f"{name} ({describe_shares(shares)})" if with_shares else name
+        for name, shares in finding.other_faults.items()
     ]
     if other_faults:
         details.append(("Same cause", f"{join_words(other_faults)}."))

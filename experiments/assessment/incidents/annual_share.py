@@ -145,13 +145,18 @@ def describe_shares(shares: Sequence[AnnualShare]) -> str:
 
 
 def describe_main_share(shares: Sequence[AnnualShare]) -> str:
-    """Return the largest combined share of the downtime, the risk and the lost writes."""
+    """Return the first of `list_headline_shares`."""
+    return list_headline_shares(shares)[0]
+
+
+def list_headline_shares(shares: Sequence[AnnualShare]) -> list[str]:
+    """Return the combined shares of the downtime, the risk and the lost writes; largest first."""
     by_metric = _combine_by_metric(shares)
     if SPLIT_BRAIN_RISK in by_metric:
         del by_metric[SPLIT_BRAIN]
 
-    metric = max(by_metric, key=lambda metric: by_metric[metric])
-    return _describe_share(metric, by_metric[metric])
+    metrics = sorted(by_metric, key=lambda metric: by_metric[metric], reverse=True)
+    return [_describe_share(metric, by_metric[metric]) for metric in metrics]
 
 
 def _combine_by_metric(shares: Sequence[AnnualShare]) -> dict[Metric, float]:

@@ -62,7 +62,7 @@ class BeforeAfter:
     def tabulate(self, plan: AdvicePlan | None = None) -> OutcomeTable:
         """Return the table; it has a second column if the steps of a ``plan`` are examined."""
         with self._evaluator.reporter.phase("table"):
-            return tabulate_outcomes(self._list_columns(plan), self._examples)
+            return tabulate_outcomes(self.list_columns(plan), self._examples)
 
     def tabulate_whole(self, plan: AdvicePlan) -> Outlook:
         """Return that table as an outlook without statements."""
@@ -71,7 +71,7 @@ class BeforeAfter:
 
     def summarise(self, plan: AdvicePlan | None = None) -> Outlook:
         """Return what the first screen shows of that table. Only that gets further trials."""
-        columns = self._list_columns(plan)
+        columns = self.list_columns(plan)
         designs = list(columns.values())
         final = designs[-1]
 
@@ -111,7 +111,8 @@ class BeforeAfter:
             other_fatal=sorted(others, key=lambda fault: (-final.rates.per_year(fault), fault)),
         )
 
-    def _list_columns(self, plan: AdvicePlan | None) -> dict[str, DesignTrials]:
+    def list_columns(self, plan: AdvicePlan | None) -> dict[str, DesignTrials]:
+        """Return the trials of the design, and those with the steps if they are examined."""
         columns = {NOW: self._now}
         if plan and plan.residual:
             columns[CHANGED] = DesignTrials(self._evaluator, plan.residual.survival, plan.settings)

@@ -81,13 +81,18 @@ def try_faults(
 
 
 def tabulate_outcomes(
-    columns: Mapping[str, DesignTrials], examples: Collection[Case] = ()
+    columns: Mapping[str, DesignTrials],
+    examples: Collection[Case] = (),
+    separate: Collection[Case] = (),
 ) -> OutcomeTable:
-    """Return the outcome table, once its rows have enough trials; ``examples`` get a row."""
+    """Return the outcome table, once its rows have enough trials.
+
+    The ``examples`` get a row, and the ``separate`` cases share no line with others.
+    """
     designs = list(columns.values())
     rows = list_rows(designs, examples)
     selected = complete_rows(select_rows(rows, designs, examples), designs)
-    return build_table(columns, rows, selected)
+    return build_table(columns, rows, selected, separate)
 
 
 def compare_faults(columns: Mapping[str, DesignTrials]) -> FaultTrials:

@@ -8,6 +8,8 @@ sheet_scorecard  its scorecard, with the costs and the notes
 included      the saved sweeps and comparisons of ``--include``
 step_table    the steps, with their gain and their price
 gains         the steps after which a year is estimated, and the figures that change
+findings      a finding's summary and its details
+shared_trials  the trials that the outcome table and the scorecard have in common
 verdict       the state of one design, and the target of an SLO
 choice        of several designs, the headline and the remarks of their scorecard
 annual_figures  the cells of the annual tables

@@ -1,7 +1,9 @@
 """The annual figures of the review page."""
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
+from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.assessment.differences.annual_effect import measure_year
 from sengu.experiments.assessment.differences.changes import FEW_WRITES
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
@@ -17,6 +19,7 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import formatter_for
 from sengu.experiments.text.estimates.year_table import read_year
+from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.commands.base.prices import Prices
 
 if TYPE_CHECKING:
@@ -96,6 +99,34 @@ def build_bad_year(year: YearlyTotal) -> HeadlineNumber:
     if year.distribution is None:
         return HeadlineNumber(label, "-")
     return build_number(label, year.distribution.quantile(0.95), format_seconds)
+
+
+def shows_costs(review: Review) -> bool:
+    """Return whether the user named prices, and every purchase has one."""
+    prices = review.plan.prices
+    return bool(prices.host or prices.minute) and not explain_missing_costs(review)
+
+
+def explain_missing_costs(review: Review) -> str:
+    """Say why the user's prices give no total; a purchase without a price would look free."""
+    prices = review.plan.prices
+    if not (prices.host or prices.minute):
+        return ""
+
+    unpriced = _list_unpriced([point.design for point in review.compared.points], prices)
+    if not unpriced:
+        return ""
+    return f"No total cost is shown, because there is no price for {join_words(unpriced, 'or')}."
+
+
+def _list_unpriced(designs: Collection[DesignSpec], prices: Prices) -> list[str]:
+    """Return the kinds of purchase in which some designs differ, and that have no price."""
+    unpriced = []
+    if not prices.host and len({len(list_paid_hosts(design)) for design in designs}) > 1:
+        unpriced.append("a host")
+    if len({len(design.sites) for design in designs}) > 1:
+        unpriced.append("a site")
+    return unpriced
 
 
 def build_cost(year: YearlyTotal, hosts: int, prices: Prices) -> tuple[float, HeadlineNumber]:

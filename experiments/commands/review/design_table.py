@@ -12,6 +12,7 @@ from sengu.experiments.commands.review.annual_figures import (
     list_headline_numbers,
     loses_many_writes,
     measure,
+    shows_costs,
 )
 from sengu.experiments.estimate.analysis.promise import format_exact_percent
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
@@ -90,6 +91,11 @@ def _beats(row: DesignRow, rival: DesignRow, column: int) -> bool:
     return high < other_low and other.value - cell.value > ANNUAL_SHARE * other.value
 
 
+def has_best(rows: list[DesignRow]) -> bool:
+    """Return whether any cell is marked as the best."""
+    return any(is_best(rows, row, column) for row in rows for column in range(len(row.cells)))
+
+
 def has_heavy_tail(rows: list[DesignRow]) -> bool:
     """Return whether a row has more downtime on average than in a bad year."""
     for row in rows:
@@ -121,8 +127,8 @@ def _list_cells(review: Review, name: str, profile: str, hosts: int) -> Iterator
     if review.plan.slo:
         yield _build_slo_cell(review, name, profile, review.plan.slo.share)
 
-    prices = review.plan.prices
-    if prices.host or prices.minute:
+    if shows_costs(review):
+        prices = review.plan.prices
         cost, number = build_cost(year, hosts, prices)
         outages = year.interval_of(DOWNTIME).scaled(prices.minute / 60)
         fixed = cost - outages.estimate

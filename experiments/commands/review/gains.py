@@ -46,24 +46,41 @@ def select_milestones(plan: AdvicePlan) -> list[int]:
 
 
 def list_annual_changes(
-    effect: AnnualEffect, today: YearlyTotal, long_s: float
+    effect: AnnualEffect, today: YearlyTotal, final: YearlyTotal, long_s: float
 ) -> list[AnnualChange]:
     """Return the figures that clearly change, with times in the unit that suits ``today``.
 
-    ``long_s`` is the threshold of the risk.
+    A figure that the later steps do not clearly change has its ``final`` value, since two estimates
+    of it would differ by chance. ``long_s`` is the threshold of the risk.
     """
     changes = []
     for harm in SHOWN_HARMS:
-        judgement = judge_change(harm, effect)
-        is_better = judgement == "better"
-        is_clear = is_better or judgement == "worse"
+        is_better = judge_change(harm, effect) == "better"
+        is_clear = _is_clear(harm, effect)
+        quoted = _prefer_final(harm, effect, final)
         if harm == DOWNTIME and is_clear:
-            changes.append(AnnualChange(harm.name, *_format_times(harm, effect, today), is_better))
+            changes.append(AnnualChange(harm.name, *_format_times(harm, quoted, today), is_better))
         elif harm == DOWNTIME:
-            changes += _describe_bad_year(effect, today)
+            changes += _describe_bad_year(effect, today, final)
         elif is_clear:
-            changes.append(_describe_mean(harm, effect, long_s, is_better=is_better))
+            changes.append(_describe_mean(harm, quoted, long_s, is_better=is_better))
     return [change for change in changes if change.before != change.after]
+
+
+def _prefer_final(metric: Metric, effect: AnnualEffect, final: YearlyTotal) -> AnnualEffect:
+    """Let an effect end at the final year, if that value is within its confidence interval."""
+    after = effect.after.estimate(metric)
+    last = final.estimate(metric)
+    if after is None or last is None or after.high is None:
+        return effect
+
+    is_compatible = (after.low or 0.0) <= last.estimate <= after.high
+    changes_again = metric in SHOWN_HARMS and _is_clear(metric, AnnualEffect(effect.after, final))
+    return effect._replace(after=final) if is_compatible and not changes_again else effect
+
+
+def _is_clear(harm: Metric, effect: AnnualEffect) -> bool:
+    return judge_change(harm, effect) in ("better", "worse")
 
 
 def _format_times(metric: Metric, effect: AnnualEffect, today: YearlyTotal) -> tuple[str, str]:
@@ -87,9 +104,11 @@ def _describe_mean(
 
 
 def _format_mean(year: YearlyTotal, harm: Metric, long_s: float) -> str:
-    if harm == WRITES_LOST and 0 < year.mean_of(harm) < 1:
-        return "under 1"
-    return format_harm(year, harm, long_s)
+    """Write a figure as the scorecard does; a harm that was never seen as its bound."""
+    value = year.estimate(harm, long_s)
+    if not (value and value.estimate):
+        return format_harm(year, harm, long_s)
+    return write_level(value, fit_unit(harm, [value.estimate_or_bound]))
 
 
 def _format_total_losses(year: YearlyTotal) -> str:
@@ -97,8 +116,10 @@ def _format_total_losses(year: YearlyTotal) -> str:
     return write_amount(per_year, format_rate)
 
 
-def _describe_bad_year(effect: AnnualEffect, today: YearlyTotal) -> Iterator[AnnualChange]:
+def _describe_bad_year(
+    effect: AnnualEffect, today: YearlyTotal, final: YearlyTotal
+) -> Iterator[AnnualChange]:
     is_better = WORST_YEAR in effect.better
     if is_better or WORST_YEAR in effect.worse:
-        before, after = _format_times(WORST_YEAR, effect, today)
+        before, after = _format_times(WORST_YEAR, _prefer_final(WORST_YEAR, effect, final), today)
         yield AnnualChange("downtime in a bad year", before, after, is_better)

@@ -12,10 +12,12 @@ from jinja2 import Environment
 from sengu.experiments.api.designs import describe_assumptions
 from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.commands.review import (
+    annual_figures,
     appendix,
     assumptions,
     charts,
     design_table,
+    findings,
     outcomes,
     sheet,
     verdict,
@@ -25,8 +27,12 @@ from sengu.experiments.commands.review.layouts import (
     describe_layout,
     group_by_drawing,
 )
-from sengu.experiments.commands.review.sheet_scorecard import build_sheet_grid, list_notes
-from sengu.experiments.commands.review.step_table import group_steps
+from sengu.experiments.commands.review.sheet_scorecard import (
+    build_sheet_grid,
+    list_notes,
+    write_legend,
+)
+from sengu.experiments.commands.review.step_table import group_steps, list_step_notes
 from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
@@ -36,9 +42,9 @@ from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.phrases import join_words, name_steps
 from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.scorecard.colours import TODAY
 from sengu.experiments.scorecard.html import render_grid
-from sengu.experiments.text.advice.brief_changes import give_reason
-from sengu.experiments.text.advice.brief_findings import describe_causes, summarise_finding
+from sengu.experiments.text.advice.brief_findings import describe_causes
 from sengu.experiments.text.advice.proposals import describe_steps
 from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.design_differences import list_differences
@@ -54,7 +60,9 @@ from sengu.models.base import local_shell
 lazy from sengu.experiments.commands.review.review import Review
 
 _HELPERS: Final = {
+    "annual_figures": annual_figures,
     "appendix": appendix,
+    "findings": findings,
     "charts": charts,
     "assumptions": assumptions,
     "verdict": verdict,
@@ -64,11 +72,11 @@ _HELPERS: Final = {
     "build_sheet_grid": build_sheet_grid,
     "choose_design": choose_design,
     "describe_causes": describe_causes,
-    "give_reason": give_reason,
+    "list_step_notes": list_step_notes,
+    "write_legend": write_legend,
     "group_steps": group_steps,
     "list_year_notes": list_notes,
     "name_steps": name_steps,
-    "summarise_finding": summarise_finding,
     "list_differences": list_differences,
     "render_grid": render_grid,
     "describe_layout": describe_layout,
@@ -100,6 +108,7 @@ def render_page(review: Review, images: dict[str, list[appendix.EmbeddedImage]])
         steps=describe_steps(review.changes),
         systems=list_systems_used(review.specs.values()),
         colours=css_variables(),
+        today_colour=TODAY,
         date=_format_today(),
         version=program_version(),
         digest=source_digest(),

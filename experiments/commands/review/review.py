@@ -26,11 +26,12 @@ from sengu.experiments.commands.assess.computation import (
 from sengu.experiments.commands.assess.request import AssessmentRequest
 from sengu.experiments.commands.assess.steps_scorecard import compare_steps, score_steps
 from sengu.experiments.commands.base.before_after import BeforeAfter
-from sengu.experiments.commands.base.fault_trials import compare_faults, tabulate_outcomes
+from sengu.experiments.commands.base.fault_trials import compare_faults
 from sengu.experiments.commands.base.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.commands.review.gains import select_milestones
 from sengu.experiments.commands.review.plan import PagePlan
+from sengu.experiments.commands.review.shared_trials import tabulate_with_incidents
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.display.progress import print_status, show_phase, show_status
 from sengu.experiments.display.stages import ProgressDisplay
@@ -41,6 +42,7 @@ from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.conclusion.record import Conclusion
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
+from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
 from sengu.experiments.outcomes.survey import load_operators
@@ -174,13 +176,7 @@ def run_review(
     conclusion = None
     if len(surveys) > 1:
         compared = _add_single_faults(compared, plan, surveys, execution)
-        builder = ScorecardBuilder.of(compared, SweptPoints.of(compared), slo=results.slo_results)
-        scorecard = builder.scorecard
-        conclusion = builder.conclusion
-    else:
-        scorecard = score_steps(
-            AdvicePlan(), compared, results.slo_results, _SHEET_METRICS
-        ).scorecard
+        conclusion = _score_designs(compared, results).conclusion
 
     subject = _choose_subject(annual, conclusion)
     first_profile = plan.study.points[0].profile_name
@@ -188,6 +184,9 @@ def run_review(
     for name, survey in surveys.items():
         with survey.evaluator.workers.start(execution.workers):
             designs[name] = _explain(name, survey, annual[name, first_profile], subject)
+
+    table, incidents = _tabulate(designs, subject, compared.context.compared, execution)
+    compared = replace(compared, context=replace(compared.context, compared=incidents))
 
     findings = designs[subject].findings[:SHOWN]
     return Review(
@@ -198,10 +197,10 @@ def run_review(
         designs=designs,
         annual=annual,
         compared=compared,
-        scorecard=scorecard,
+        scorecard=_score_designs(compared, results).scorecard,
         conclusion=conclusion,
         subject=subject,
-        table=_tabulate(designs, subject, execution),
+        table=table,
         scenes=[_record_scene(finding, plan.designs[subject]) for finding in findings],
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
@@ -221,17 +220,13 @@ def add_changes(review: Review, execution: Execution) -> Review:
             designs={**review.designs, review.subject: subject},
             milestones=_estimate_milestones(evaluator, subject.plan),
         )
-        if len(review.designs) > 1:
-            return review
 
-        table = BeforeAfter(evaluator, subject.verdict, subject.findings).tabulate(subject.plan)
-
-    review = replace(review, table=table)
-    return _score_changes(review, execution) if subject.plan.steps else review
+    has_columns = len(review.designs) == 1 and subject.plan.steps
+    return _score_changes(review, execution) if has_columns else review
 
 
 def _score_changes(review: Review, execution: Execution) -> Review:
-    """Add the columns of the steps to the scorecard of a single design."""
+    """Add the columns of the steps to the scorecard and the outcome table of a single design."""
     subject = review.designs[review.subject]
     seed = review.plan.study.seed
     evaluators = {review.first_profile: subject.evaluator}
@@ -242,22 +237,44 @@ def _score_changes(review: Review, execution: Execution) -> Review:
     long_s = review.plan.long_split_brain_s
     compared = compare_steps(review.subject, subject.plan, evaluators, execution, long_s)
 
+    names = [review.subject, compared.points[-1].design_name]
+    examples = list_example_cases(subject.findings)
+    with subject.evaluator.workers.start(execution.workers, execution.dask), show_phase("table"):
+        before_after = BeforeAfter(subject.evaluator, subject.verdict, subject.findings)
+        columns = before_after.list_columns(subject.plan)
+        table, incidents = tabulate_with_incidents(
+            columns, names, compared.context.compared, examples
+        )
+
+    # The sheet says what remains fatal, and how often, so the scorecard does not.
+    context = replace(compared.context, compared=incidents, fatal=())
+    compared = replace(compared, context=context)
+
     # Today's verdict is that of the exit code, which may rest on whole years.
     verdicts = Results(compared, slo=review.plan.slo).slo_results
     changed = [verdict for verdict in verdicts if verdict.design != review.subject]
     slo = [*review.results.slo_results, *changed]
     scorecard = score_steps(subject.plan, compared, slo, _SHEET_METRICS).scorecard
-    return replace(review, compared=compared, scorecard=scorecard)
+    return replace(review, compared=compared, scorecard=scorecard, table=table)
+
+
+def _score_designs(compared: StudyResult, results: Results) -> ScorecardBuilder:
+    """Return the builder of the scorecard of the unchanged designs."""
+    is_single = len({point.design_name for point in compared.points}) == 1
+    asked = _SHEET_METRICS if is_single else ()
+    return ScorecardBuilder.of(compared, SweptPoints.of(compared), asked, results.slo_results)
 
 
 def _tabulate(
-    designs: Mapping[str, Assessment], subject: str, execution: Execution
-) -> OutcomeTable:
-    """Return the outcome table of the unchanged designs, with the examples of the findings."""
+    designs: Mapping[str, Assessment],
+    subject: str,
+    incidents: Sequence[ComparedFault],
+    execution: Execution,
+) -> tuple[OutcomeTable, list[ComparedFault]]:
+    """Return the outcome table of the unchanged designs, and the incidents with its trials."""
+    examples = list_example_cases(designs[subject].findings)
     with _open_columns(designs, execution) as columns:
-        if len(columns) > 1:
-            compare_faults(columns)  # The table then has the trials of the scorecard.
-        return tabulate_outcomes(columns, list_example_cases(designs[subject].findings))
+        return tabulate_with_incidents(columns, list(columns), incidents, examples)
 
 
 @contextmanager

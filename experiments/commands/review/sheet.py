@@ -1,6 +1,6 @@
 """The first sheet of one design's review: the decision, and what gets worse or remains."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from math import sqrt
 from typing import Final, NamedTuple
 
@@ -21,7 +21,7 @@ from sengu.experiments.phrases import (
     name_steps,
     pluralise,
 )
-from sengu.experiments.text.advice.brief_changes import describe_open_findings
+from sengu.experiments.text.advice.brief_changes import describe_open_findings, shorten_change
 from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
 lazy from sengu.experiments.advice.plan import AdvicePlan
@@ -38,6 +38,7 @@ _MAX_ERRORS: Final = 2
 _ARROWS: Final = {
     "requests": "Green arrows: requests.",
     "replication": "Black arrows: replication.",
+    "monitoring": "Dashed arrows: monitoring.",
     "stopped": "Dotted line: replication has stopped.",
 }
 
@@ -76,24 +77,51 @@ def decide(review: Review) -> SheetDecision:
 
 
 def _summarise_price(review: Review) -> str:
-    """Return the main steps, what all steps need, and how many faults they make worse."""
+    """Return what all steps need, how many faults they make worse, and what is free."""
     plan = review.changes
     sites, hosts = plan.purchases
-    needs = [count_purchases(hosts=hosts, sites=sites) or "no new host or site"]
+    purchases = count_purchases(hosts=hosts, sites=sites)
+    needs = [purchases or "no new host or site"]
     if any(step.remedy.change.needs_power_control for step in plan.steps):
         needs.append(POWER_CONTROL)
-    price = f"The plan needs {(', and ' if sites or hosts else ', but ').join(needs)}"
+    price = f"The plan needs {(', and ' if purchases else ', but ').join(needs)}"
 
     outlook = review.outlook
     worse_count = len(outlook.worse) + outlook.more_worse if outlook else 0
     if worse_count:
         price += f"; it makes {pluralise(worse_count, 'fault')} worse"
+    return f"{price}. {_describe_free_plan(plan)}" if purchases else f"{price}."
 
-    main = plan.main_steps
-    if not main or len(main) == len(plan.steps):
-        return f"{price}."
-    verb = "matters" if len(main) == 1 else "matter"
-    return f"{price}. {capitalise_first(name_steps(main))} {verb} most."
+
+def _describe_free_plan(plan: AdvicePlan) -> str:
+    """Name the steps of the plan without purchases. Its figures are those of the scorecard."""
+    free = plan.free
+    if free is None:
+        return "No clear gain was found without a purchase."
+
+    need = "no purchase but power control" if free.needs_power_control else "no purchase"
+    if not free.omitted:
+        return f"Another plan of {pluralise(len(free.steps), 'step')}, listed below, needs {need}."
+
+    kept = [number for number in range(1, len(plan.steps) + 1) if number not in free.omitted]
+    verb = "needs" if len(kept) == 1 else "need"
+    return f"{capitalise_first(name_steps(kept))} alone {verb} {need}."
+
+
+def list_other_steps(plan: AdvicePlan) -> list[str]:
+    """Return the steps of the plan without purchases, unless they are some of the whole plan's."""
+    if plan.free is None or plan.free.omitted:
+        return []
+
+    whole = [frozenset(step.remedy.change.settings) for step in plan.steps]
+    texts = []
+    for step in plan.free.steps:
+        settings = frozenset(step.remedy.change.settings)
+        if settings in whole:
+            texts.append(f"Step {whole.index(settings) + 1}")
+        else:
+            texts.append(shorten_change(step.remedy.change))
+    return texts
 
 
 def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
@@ -134,13 +162,13 @@ def _describe_alternative(plan: AdvicePlan) -> str:
     return f"{text}; see the appendix."
 
 
-def explain_marks(drawing: Drawing, scene: Scene | None) -> Iterator[str]:
-    """Yield a sentence for each kind of line or colour that a scene has."""
-    scene = scene or build_initial_scene(drawing)
-    kinds = {arrow.kind for arrow in build_arrows(drawing, scene)}
+def explain_marks(drawings: Iterable[Drawing], scene: Scene | None = None) -> Iterator[str]:
+    """Yield a sentence for each kind of line or colour in some drawings of a scene."""
+    scenes = [(drawing, scene or build_initial_scene(drawing)) for drawing in drawings]
+    kinds = {arrow.kind for each in scenes for arrow in build_arrows(*each)}
     yield from (text for kind, text in _ARROWS.items() if kind in kinds)
 
-    drawn = [*host.programs for host in build_host_shapes(drawing, scene)]
+    drawn = [*host.programs for each in scenes for host in build_host_shapes(*each)]
     if any(each.badge and not each.program.system.stores_data for each in drawn):
         yield "Coloured icon: that program is affected."
 

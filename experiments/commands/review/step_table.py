@@ -25,8 +25,10 @@ _MAX_CHARACTERS: Final = 750
 _MAX_ROWS: Final = 8
 """Heuristic: further main steps share a row."""
 
-_MAX_EDITS: Final = 5
+_MAX_EDITS: Final = 10
 """Heuristic: the edits that a row names; further ones are counted."""
+
+_NO_PURCHASE: Final = "no purchase"
 
 
 class StepRow(NamedTuple):
@@ -37,6 +39,7 @@ class StepRow(NamedTuple):
         first: the number of the first, which is the target of the row's link.
         reason: what a single step is for, such as ``for A``.
         price: what they need, and any cost that the annual figures omit.
+        is_free: they have neither.
     """
 
     label: str
@@ -44,6 +47,7 @@ class StepRow(NamedTuple):
     text: str
     reason: str
     price: str
+    is_free: bool
     is_main: bool
 
 
@@ -66,12 +70,30 @@ def group_steps(review: Review) -> list[StepGroup]:
     groups = []
     start = 0
     for end, year in review.milestones.items():
-        changes = list_annual_changes(AnnualEffect(previous, year), today, long_s)
+        final = review.milestones[len(steps)]
+        changes = list_annual_changes(AnnualEffect(previous, year), today, final, long_s)
         rows = list(_list_rows(review, steps[start:end], texts))
         groups.append(StepGroup(numbers=range(start + 1, end + 1), rows=rows, changes=changes))
         previous = year
         start = end
     return groups
+
+
+def list_step_notes(review: Review) -> Iterator[tuple[str, str]]:
+    """Yield the label of each step with what the table omits: any instruction, and warnings."""
+    steps = describe_steps(review.changes)
+    texts = _word_steps(steps)
+    for step in steps:
+        change = step.remedy.change
+        sentences = []
+        if texts.get(step.label) != shorten_change(change):
+            reason = give_reason(step, review.changes)
+            sentences.append(f"{change.text} ({reason})." if reason else f"{change.text}.")
+
+        if step.remedy.warning:
+            sentences.append(step.remedy.warning)
+        if sentences:
+            yield step.label, " ".join(sentences)
 
 
 def _word_steps(steps: Sequence[Proposal]) -> dict[str, str]:
@@ -105,12 +127,14 @@ def _list_rows(
         numbers = [int(step.label) for step in members]
         is_main = any(step.is_main for step in members) or not review.changes.main_steps
         summary = f"{'Also' if is_main else 'Lesser'}: {_name_edits(members)}"
+        prices = _list_prices(review, members)
         yield StepRow(
             label=format_numbers(numbers),
             first=numbers[0],
             text=texts.get(label, summary),
             reason=give_reason(members[0], review.changes) if label else "",
-            price=_describe_price(review, members),
+            price=capitalise_first("; ".join(prices)),
+            is_free=prices == [_NO_PURCHASE],
             is_main=is_main,
         )
 
@@ -120,10 +144,10 @@ def _name_edits(steps: Sequence[Proposal]) -> str:
     return join_first(list(edits), _MAX_EDITS)
 
 
-def _describe_price(review: Review, steps: Sequence[Proposal]) -> str:
+def _list_prices(review: Review, steps: Sequence[Proposal]) -> list[str]:
     """Return what some steps need and cost, and whether a fault gets worse with them."""
     needs = list_needs([step.remedy for step in steps])
-    prices = [f"needs {join_words(needs)}" if needs else "no purchase"]
+    prices = [f"needs {join_words(needs)}" if needs else _NO_PURCHASE]
     for step in steps:
         prices += list_costs(step.remedy.change, ())
 
@@ -135,4 +159,4 @@ def _describe_price(review: Review, steps: Sequence[Proposal]) -> str:
     worse = review.outlook.worse if review.outlook else ()
     if any(effect.step in numbers for effect in worse):
         prices.append("a fault gets worse (below)")
-    return capitalise_first("; ".join(dict.fromkeys(prices)))
+    return list(dict.fromkeys(prices))

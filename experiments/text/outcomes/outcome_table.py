@@ -130,14 +130,21 @@ def select_rows(
 
 
 def build_table(
-    columns: Mapping[str, TriedFaults], all_rows: Sequence[Row], selected: Sequence[Row]
+    columns: Mapping[str, TriedFaults],
+    all_rows: Sequence[Row],
+    selected: Sequence[Row],
+    separate: Collection[Case] = (),
 ) -> OutcomeTable:
-    """Return the table of the selected rows. The other designs are compared with the first."""
+    """Return the table of the selected rows. The other designs are compared with the first.
+
+    The ``separate`` cases share no line, so their figures are those of their own trials.
+    """
     designs = list(columns.values())
     shown = {row.fault: row for row in selected}
     rows = {row.fault: row for row in all_rows} | shown
 
-    lines = [_build_line(group, designs) for group in _group_entries(shown.values(), designs)]
+    groups = _group_entries(shown.values(), designs, separate)
+    lines = [_build_line(group, designs) for group in groups]
     lines.sort(key=_order_lines)
     omitted = [row for fault, row in rows.items() if fault not in shown]
 
@@ -193,12 +200,18 @@ def _is_minor(trials: TrialSummary) -> bool:
     return trials.wait_s < LONG_S
 
 
-def _group_entries(rows: Collection[Row], designs: Sequence[TriedFaults]) -> list[list[_Entry]]:
+def _group_entries(
+    rows: Collection[Row], designs: Sequence[TriedFaults], separate: Collection[Case] = ()
+) -> list[list[_Entry]]:
     """Group the entries that differ only in their targets, in the order of the rows."""
     groups: list[list[_Entry]] = []
     by_label: dict[object, list[list[_Entry]]] = {}
     for entry in (entry for row in rows for entry in _list_entries(row)):
         fault = entry.row.fault
+        if (fault, entry.placement) in separate:
+            groups.append([entry])
+            continue
+
         template, _ = build_label(fault, _choose_design(entry.row, designs))
         role = identify_role(fault, entry.placement)
         candidates = by_label.setdefault((template, fault.sort, role), [])

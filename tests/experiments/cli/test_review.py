@@ -227,7 +227,7 @@ applications: {web: [a, b]}
     )
     title, front = read(text).words("h1"), extract_main_text(text)
     title = " ".join(title.split())
-    assert re.fullmatch(r"Make \d changes: .*split-brain risk.*", title)
+    assert re.fullmatch(r"Make \d changes: .*split.brain.*", title)
     assert re.search(
         r"Split-brain risk \d+ %.* SLO of 99.99 % a month (met|missed|undecided) ?(missed )?in \d+ "
         r"months? in \d+",
@@ -238,17 +238,17 @@ applications: {web: [a, b]}
     assert "Design: Redis and application instances on a and b; Sentinel on a, b and c." in front
     assert "Sites: a at east; b and c at west." in front
     assert "Write rate: 100 a second" in front
-    assert re.search(r"Where it comes from .* \(zone-cut\): \d+ % of the split brain", front)
+    assert re.search(r"Where it comes from .*\d+ % of the split-brain risk.* \(zone-cut\)", front)
     assert re.search(r"Not counted: .*when redis on a is restarted", front)
     fault_row = "Every harmful fault"
     assert fault_row in " ".join(read(text).words("details").split()) and fault_row not in front
-    assert re.search(r"All steps .* min-replicas-to-write .* Cause: Sentinel.* promote", front)
-    assert re.search(r"The main steps .* Needs \w.* All steps .* Needs: \w", front)
+    assert re.search(r"The steps .* min-replicas-to-write .* Cause: Sentinel.* promote", front)
+    assert re.search(r"The steps .* Needs \w.* Notes on the steps .* Step \d: \w", front)
     findings = front.partition("What breaks")[2]
     assert findings.count("two masters accept writes") == 1, "each finding appears once"
     assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
-    assert "Cost a year, at your prices 300 EUR 300 EUR for hosts" in front
+    assert "Cost a year" not in front and "there is no price for a site" in front
     assert " cut to " in front and "--set " not in front
     assert "--set " in read(text).words("details") and "`" not in front
     assert front.count("An average year") == 1

@@ -7,7 +7,6 @@ records what it finds; Chromium prints the outer document as it then is.
 
 import json
 import re
-import shutil
 import subprocess
 from html import escape, unescape
 from pathlib import Path
@@ -15,8 +14,8 @@ from typing import Any
 
 import pytest
 
-CHROMIUM = next((path for name in ("chromium", "chromium-browser", "google-chrome")
-                 if (path := shutil.which(name))), None)  # fmt: skip
+from tests.support.chromium import CHROMIUM, Tab
+from tests.support.page_layout import check_widths, list_faint_texts
 
 pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 
@@ -89,6 +88,13 @@ def test_every_figure_renders_without_errors(
     assert result["drawn"] == page.read_text().count("<img ")
     assert result["small"] == 0, "text too small to read"
     assert result["width"] == width, "the page scrolls sideways"
+
+
+def test_a_comparison_is_legible_on_a_phone(page: Path, tmp_path: Path) -> None:
+    """If this fails, a table hides a design, or the label of a chart is too faint."""
+    with Tab(page.as_uri(), tmp_path / "profile") as tab:
+        check_widths(tab)
+        assert list_faint_texts(tab) == []
 
 
 def test_the_page_prints_on_two_sheets(page: Path, tmp_path: Path) -> None:

@@ -1,8 +1,16 @@
-"""The cells that the table of designs marks as the best."""
+"""The cells that the table of designs marks as the best, and its costs."""
+
+from types import SimpleNamespace
 
 import pytest
 
-from sengu.experiments.commands.review.annual_figures import HeadlineNumber
+import sengu
+from sengu.experiments.commands.base.prices import Prices
+from sengu.experiments.commands.review.annual_figures import (
+    HeadlineNumber,
+    explain_missing_costs,
+    shows_costs,
+)
 from sengu.experiments.commands.review.design_table import DesignCell, DesignRow, is_best
 
 
@@ -22,3 +30,23 @@ def test_overlapping_intervals_have_no_best(high: float, is_clear: bool) -> None
     lower = DesignRow("a", "rooms", [DesignCell(1, HeadlineNumber("", "1"), bounds=(0.5, high))])
     higher = DesignRow("b", "rooms", [DesignCell(2, HeadlineNumber("", "2"), bounds=(1.5, 3))])
     assert is_best([lower, higher], lower, 0) == is_clear
+
+
+@pytest.mark.parametrize(("change", "prices", "missing"), [
+    ({"redis.shop.appendonly": True}, Prices(minute=300), ""),
+    ({"redis.shop.replicas": ["b", "c"]}, Prices(1200, 300), ""),
+    ({"redis.shop.replicas": ["b", "c"]}, Prices(minute=300), "a host"),
+    ({"hosts.b.site": "west"}, Prices(1200, 300), "a site"),
+])  # fmt: skip
+def test_a_cost_needs_a_price_for_every_purchase(change, prices, missing) -> None:
+    """If this fails, the design that buys the most looks the cheapest."""
+    hosts = dict.fromkeys("abc", "east")
+    today = sengu.design(
+        {"hosts": hosts, "redis": {"shop": ["a", "b"]}, "applications": {"web": ["a"]}}
+    )
+    points = [SimpleNamespace(design=each.spec) for each in (today, today.set(change))]
+    review = SimpleNamespace(
+        plan=SimpleNamespace(prices=prices), compared=SimpleNamespace(points=points)
+    )
+    assert shows_costs(review) == (not missing)
+    assert missing in explain_missing_costs(review)

@@ -110,7 +110,7 @@ def test_the_sheet_has_its_parts_in_order(review: Review) -> None:
     sheet = read_sheet(html)
     parts = re.findall(r'<(h1)>|<section id="(\w+)">', html)
     assert ["".join(part) for part in parts][:6] == [
-        *("h1", "year", "steps", "worse", "picture", "changes")
+        *("h1", "steps", "year", "worse", "picture", "changes")
     ]
     assert html.count("An average year") == 1
 
@@ -123,6 +123,7 @@ def test_the_sheet_has_its_parts_in_order(review: Review) -> None:
     assert re.search(r"Worse: After step \d, users are down when eu-central-1b is lost", sheet)
     assert re.search(r"split-brain risk cut to ", sheet)
     assert "Errors left: Sentinel: no failover once eu-central-1b is lost" in sheet
+    assert "Remaining: " in sheet and "Still fatal" not in sheet
     assert "Finding A: " in sheet and not re.search(r"[Ff]indings? \d", html)
     assert "…central-1a" in sheet and "…central-1b" in sheet
 
@@ -146,11 +147,16 @@ def test_the_sheet_stays_on_one_page(review: Review, tmp_path: Path) -> None:
 
 def test_a_crowded_sheet_keeps_the_price_of_every_step(review: Review) -> None:
     """If this fails, a purchase is hidden because its step is not a main one."""
-    sheet = read_sheet(render(crowd(review, 16, 5)))
+    html = render(crowd(review, 16, 5))
+    sheet = read_sheet(html)
     assert "The plan needs 1 more host, and power control that survives a partition" in sheet
-    assert "Steps 1 to 5 matter most." in sheet
+    assert "those in bold matter most" in sheet and html.count('<tr class="main">') == 5
     assert re.search(r"6 to 16 Lesser: .* Needs 1 more host; writes wait for the", sheet)
     assert "a fault gets worse" in sheet and "After step 1, " in sheet
+
+    # A step that the sheet only names has its instruction on the next page, and no other step has.
+    notes = html.partition('<section id="changes">')[2].partition("</section>")[0]
+    assert re.findall(r"a replica of store(\d+)", notes) == [*map(str, range(6, 17))]
 
 
 def test_the_sheet_has_the_scorecard_of_assess(review: Review) -> None:
@@ -177,7 +183,7 @@ def test_a_design_without_steps_has_a_decision(review: Review) -> None:
         unchanged = run_review(review.plan, build_execution(1, None, None))
     sheet = read_sheet(render(with_subject(unchanged, outlook=review.outlook)))
     assert "No change is recommended On average " in sheet
-    assert not re.search(r"All \d steps", sheet) and "The main steps" not in sheet
+    assert not re.search(r"All \d steps", sheet) and "The steps" not in sheet
 
 
 def test_each_profile_has_its_figures(tmp_path: Path) -> None:

@@ -11,6 +11,7 @@ import pytest
 import sengu
 from sengu.experiments.assessment.differences.counterparts import MatchedFault
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+from sengu.experiments.commands.base.prices import NO_PRICES
 from sengu.experiments.commands.review import avoided_findings
 from sengu.experiments.commands.review.choice import choose_design
 from sengu.experiments.commands.review.design_table import build_rows, is_best
@@ -63,7 +64,7 @@ def make_review() -> Any:
         annual={(name, "any"): year for name, year in years.items()},
         findings=[],
         results=SimpleNamespace(decisions=()),
-        plan=SimpleNamespace(long_split_brain_s=60),
+        plan=SimpleNamespace(long_split_brain_s=60, prices=NO_PRICES),
     )
     return decide(review)
 
@@ -107,7 +108,6 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     assert title == "Choose “fast”: downtime falls from 300 to 100 s a year"
 
     review.plan.slo = None
-    review.plan.prices = SimpleNamespace(host=0, minute=0)
     rows = build_rows(review)
     green = [(row.design, n) for row in rows for n in range(4) if is_best(rows, row, n)]
     assert green == [("fast", 0)]
