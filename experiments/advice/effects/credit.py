@@ -6,7 +6,8 @@ Any other finding is judged by its trials.
 """
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.advice.effects.rises import select_causes
@@ -80,12 +81,25 @@ def credit_steps(
     if len(steps) == 1:
         return Credit(is_reduced=True, steps=(1,))
 
-    # A step is credited only if the finding needs it, given all the others.
-    designs = [(), get_settings(steps), *list_plans_without_one(evaluator, steps)]
-    numbers = select_steps(*_measure_sample(groups, sample, designs)) if sample else ()
+    numbers: tuple[int, ...] = ()
+    if sample:
+        numbers = find_needed_steps(evaluator, steps, partial(_measure_sample, groups, sample))
     if not numbers and finding.reason:
-        numbers = select_steps(*_measure_worst(finding, evaluator, designs))
+        numbers = find_needed_steps(evaluator, steps, partial(_measure_worst, finding, evaluator))
     return Credit(is_reduced=True, steps=numbers)
+
+
+def find_needed_steps(
+    evaluator: FixEvaluator, steps: PlanSteps, measure: Callable[[Sequence[Settings]], list[float]]
+) -> tuple[int, ...]:
+    """Return the numbers of the steps that a harm needs, given all the others.
+
+    If several steps each suffice, the first of them is needed, given the steps before it.
+    """
+    designs = [(), get_settings(steps), *list_plans_without_one(evaluator, steps)]
+    if numbers := select_steps(*measure(designs)):
+        return numbers
+    return select_first_step(*measure([get_settings(steps[:end]) for end in range(len(steps) + 1)]))
 
 
 def list_plans_without_one(evaluator: FixEvaluator, steps: PlanSteps) -> list[Settings]:
@@ -172,6 +186,14 @@ def select_steps(today: float, with_all: float, *without_each: float) -> tuple[i
     return tuple(sorted(needed, key=lambda number: -gains[number]))
 
 
+def select_first_step(today: float, *after_each: float) -> tuple[int, ...]:
+    """Return the number of the step with which a harm has had most of its fall, if it falls."""
+    total_gain = today - after_each[-1]
+    if total_gain <= MIN_EFFECT * today:
+        return ()
+    return (next(n for n, left in enumerate(after_each, 1) if 2 * (today - left) > total_gain),)
+
+
 def _measure_sample(
     groups: Sequence[HarmGroup], sample: HarmSample, designs: Sequence[Settings]
 ) -> list[float]:
@@ -213,5 +235,5 @@ def _credit_by_trials(finding: Finding, evaluator: FixEvaluator, steps: PlanStep
         today, with_all = _measure_worst(finding, evaluator, [(), settings])
         return Credit(persists=with_all >= (1 - MIN_EFFECT) * today)
 
-    designs = [(), settings, *list_plans_without_one(evaluator, steps)]
-    return Credit(is_reduced=True, steps=select_steps(*_measure_worst(finding, evaluator, designs)))
+    measure = partial(_measure_worst, finding, evaluator)
+    return Credit(is_reduced=True, steps=find_needed_steps(evaluator, steps, measure))

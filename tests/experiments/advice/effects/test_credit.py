@@ -6,7 +6,12 @@ from types import SimpleNamespace
 import pytest
 
 from sengu.experiments.advice.effects import credit
-from sengu.experiments.advice.effects.credit import Credit, judge_groups, select_steps
+from sengu.experiments.advice.effects.credit import (
+    Credit,
+    judge_groups,
+    select_first_step,
+    select_steps,
+)
 from sengu.experiments.advice.effects.residual import (
     RemainingCost,
     Residual,
@@ -231,3 +236,10 @@ def test_a_split_brain_that_loses_fewer_writes_is_partly_reduced(
     credits = {1: credit.credit_steps(finding, None, [()], effect, None)}
     (sentence,) = describe_unfixed(AdvicePlan(STEPS, effect, [finding], credits))
     assert sentence.startswith(expected)
+
+
+def test_of_two_steps_that_each_suffice_the_first_is_credited():
+    """Fencing and a read-only start would both be lesser steps, and the split brain have none."""
+    assert select_steps(100, 0, 0, 0, 0) == ()
+    assert select_first_step(100, 95, 0, 0) == (2,)
+    assert select_first_step(100, 100, 100) == ()
