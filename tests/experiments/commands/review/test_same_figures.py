@@ -81,9 +81,11 @@ def test_every_output_prints_the_same_annual_figures(
     page = " ".join(unescape(html).split())
     card = sengu.run(design, profile, workers=1).scorecard.frame.set_index("row")
     assert re.search(f">Downtime</th><td[^>]*>{card.text['Downtime']} <small", page)
-    assert re.search(
-        f"No clear difference: [^<]*lost writes (up to )?{card.text['Lost writes']}", page
-    )
+
+    # Beside a plan, lost writes that do not differ have no row.
+    alone = sengu.review(design, profile, out=tmp_path / "alone.html", no_fixes=True, **options)
+    row = f">Lost writes</th><td[^>]*>{card.text['Lost writes']} <small"
+    assert re.search(row, " ".join(unescape(alone.read_text()).split()))
     assert 60 * card.value["Downtime"] == pytest.approx(year.mean_of(DOWNTIME))
     assert "rates of <b>crashes</b>" in page
     availability, *_with_steps = re.findall(r"mean ([\d.]+) %", page)
