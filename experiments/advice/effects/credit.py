@@ -37,6 +37,9 @@ _LARGE_SHARE: Final = 0.2
 Trend = Literal["falls", "seems to fall", "persists", "unknown"]
 """The trend of a harm between two annual estimates; "seems to fall" is not significant."""
 
+type Measure = Callable[[Sequence[Settings]], list[float]]
+"""A function that returns a finding's harm with each of some overrides."""
+
 
 class Credit(NamedTuple):
     """The steps' effect on one finding. Without any flag, the evidence is too imprecise.
@@ -81,25 +84,34 @@ def credit_steps(
     if len(steps) == 1:
         return Credit(is_reduced=True, steps=(1,))
 
-    numbers: tuple[int, ...] = ()
+    measures: list[Measure] = []
     if sample:
-        numbers = find_needed_steps(evaluator, steps, partial(_measure_sample, groups, sample))
-    if not numbers and finding.reason:
-        numbers = find_needed_steps(evaluator, steps, partial(_measure_worst, finding, evaluator))
-    return Credit(is_reduced=True, steps=numbers)
+        measures.append(partial(_measure_sample, groups, sample))
+    if finding.reason:
+        measures.append(partial(_measure_worst, finding, evaluator))
+    return Credit(is_reduced=True, steps=find_needed_steps(finding, evaluator, steps, *measures))
 
 
 def find_needed_steps(
-    evaluator: FixEvaluator, steps: PlanSteps, measure: Callable[[Sequence[Settings]], list[float]]
+    finding: Finding, evaluator: FixEvaluator, steps: PlanSteps, *measures: Measure
 ) -> tuple[int, ...]:
-    """Return the numbers of the steps that a harm needs, given all the others.
+    """Return the numbers of the steps that a harm needs, by the first measure that shows any.
 
-    If several steps each suffice, the first of them is needed, given the steps before it.
+    Of several steps that each suffice, that is the first, unless one sets the blamed option.
     """
-    designs = [(), get_settings(steps), *list_plans_without_one(evaluator, steps)]
-    if numbers := select_steps(*measure(designs)):
-        return numbers
-    return select_first_step(*measure([get_settings(steps[:end]) for end in range(len(steps) + 1)]))
+    without_one = [(), get_settings(steps), *list_plans_without_one(evaluator, steps)]
+    for measure in measures:
+        if numbers := select_steps(*measure(without_one)):
+            return numbers
+
+    if finding.reason and any(sets_blamed_option(step.remedy.change, finding) for step in steps):
+        return ()
+
+    prefixes = [get_settings(steps[:end]) for end in range(len(steps) + 1)]
+    for measure in measures:
+        if numbers := select_first_step(*measure(prefixes)):
+            return numbers
+    return ()
 
 
 def list_plans_without_one(evaluator: FixEvaluator, steps: PlanSteps) -> list[Settings]:
@@ -236,4 +248,4 @@ def _credit_by_trials(finding: Finding, evaluator: FixEvaluator, steps: PlanStep
         return Credit(persists=with_all >= (1 - MIN_EFFECT) * today)
 
     measure = partial(_measure_worst, finding, evaluator)
-    return Credit(is_reduced=True, steps=find_needed_steps(evaluator, steps, measure))
+    return Credit(is_reduced=True, steps=find_needed_steps(finding, evaluator, steps, measure))
