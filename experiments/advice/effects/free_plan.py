@@ -6,10 +6,12 @@ from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.advice.steps.step import PlanSteps, get_settings
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.differences.variants import Settings
+from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import judge_harm
+from sengu.experiments.outcomes.fault_result import FATAL
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, name_steps, pluralise
 from sengu.experiments.results.estimate_text import is_unseen, write_probability
 from sengu.experiments.results.formatting import format_percent
@@ -24,6 +26,9 @@ from sengu.experiments.results.metrics import (
 SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The annual rows of the outcome table, which have the present figures."""
 
+_LOSS_TRIALS: Final = 3
+"""Heuristic: a loss that is fatal in this many trials in a row is so not by chance."""
+
 
 class FreePlan(NamedTuple):
     """Steps that buy nothing, and the harms that they clearly change.
@@ -33,12 +38,14 @@ class FreePlan(NamedTuple):
         omitted: the numbers of the whole plan's steps that it lacks, if it has all the others as
             they are, and no further one; otherwise empty.
         falls, rises: each harm with its new figure, such as "the downtime to about 63 s".
+        new_losses: the hosts and sites whose loss it makes fatal.
     """
 
     steps: PlanSteps
     omitted: tuple[int, ...]
     falls: tuple[str, ...]
     rises: tuple[str, ...] = ()
+    new_losses: tuple[str, ...] = ()
 
     @property
     def settings(self) -> Settings:
@@ -58,10 +65,18 @@ class FreePlan(NamedTuple):
             subject = f"Without {name_steps(self.omitted)}, the plan"
 
         need = " but power control" if self.needs_power_control else ""
-        text = f"{subject} needs no purchase{need}, and cuts {join_words(self.falls)}"
+        falls = self.falls[:2] if self.warning else self.falls  # The screen has no room for more.
+        text = f"{subject} needs no purchase{need}, and cuts {join_words(falls)}"
         if self.rises:
             text += f", but raises {join_words(self.rises)}"
-        return f"{text}."
+        return f"{text}. {self.warning}".rstrip()
+
+    @property
+    def warning(self) -> str:
+        """The losses that it makes fatal, as a sentence; empty if there are none."""
+        if not self.new_losses:
+            return ""
+        return f"The loss of {join_words(self.new_losses, 'or')} is then fatal."
 
 
 def describe_free_plan(
@@ -76,7 +91,28 @@ def describe_free_plan(
         return None
 
     steps = tuple(step._replace(remedy=step.remedy._replace(steps=())) for step in free)
-    return FreePlan(steps=steps, omitted=list_omitted_steps(free, whole), falls=falls, rises=rises)
+    return FreePlan(
+        steps=steps,
+        omitted=list_omitted_steps(free, whole),
+        falls=falls,
+        rises=rises,
+        new_losses=list_new_losses(evaluator, get_settings(free)),
+    )
+
+
+def list_new_losses(evaluator: FixEvaluator, settings: Settings) -> tuple[str, ...]:
+    """Return the hosts and sites whose loss is fatal only with some overrides."""
+    losses = [mode for fault, mode in evaluator.variants.faults(BASELINE).items() if fault.is_loss]
+
+    # Only a loss that was fatal in every trial so far gets another.
+    for count in range(1, _LOSS_TRIALS + 1):
+        outcomes = evaluator.trials.replay(Scenario(settings), losses, evaluator.seeds[:count])
+        results = {mode: TrialSummary(outcome) for mode, outcome in outcomes.items()}
+        losses = [mode for mode in results if any(map(results[mode].is_nearly_certain, FATAL))]
+
+    today = evaluator.trials.replay(BASELINE, losses)
+    new = [mode for mode in losses if not TrialSummary(today[mode]).is_usually_fatal]
+    return tuple(mode.fault.target for mode in new)
 
 
 def list_omitted_steps(free: PlanSteps, whole: PlanSteps) -> tuple[int, ...]:

@@ -75,6 +75,7 @@ def export_free_plan(plan: FreePlan, year: YearlyTotal) -> dict[str, Any]:
         "omitted_steps": list(plan.omitted),
         "needs": {"hosts": 0, "sites": 0, "power_control": plan.needs_power_control},
         "set": list(plan.settings),
+        "new_fatal_losses": list(plan.new_losses),
         "metrics": _export_year(year),
     }
 

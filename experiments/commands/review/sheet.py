@@ -101,11 +101,12 @@ def _describe_free_plan(plan: AdvicePlan) -> str:
 
     need = "no purchase but power control" if free.needs_power_control else "no purchase"
     if not free.omitted:
-        return f"Another plan of {pluralise(len(free.steps), 'step')}, listed below, needs {need}."
+        subject = f"Another plan of {pluralise(len(free.steps), 'step')}, listed below,"
+        return f"{subject} needs {need}. {free.warning}".rstrip()
 
     kept = [number for number in range(1, len(plan.steps) + 1) if number not in free.omitted]
     verb = "needs" if len(kept) == 1 else "need"
-    return f"{capitalise_first(name_steps(kept))} alone {verb} {need}."
+    return f"{capitalise_first(name_steps(kept))} alone {verb} {need}. {free.warning}".rstrip()
 
 
 def list_other_steps(plan: AdvicePlan) -> list[str]:

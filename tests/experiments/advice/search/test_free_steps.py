@@ -6,7 +6,11 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 
-from sengu.experiments.advice.effects.free_plan import describe_free_plan, list_omitted_steps
+from sengu.experiments.advice.effects.free_plan import (
+    describe_free_plan,
+    list_new_losses,
+    list_omitted_steps,
+)
 from sengu.experiments.advice.search import close_calls
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.free_steps import forbid_purchases, is_worth_buying
@@ -52,6 +56,13 @@ def test_the_free_plan_keeps_the_steps_after_a_purchase():
     free = reapply_steps(forbid_purchases(evaluator), whole)
     assert set(get_settings(free)) == set(get_settings(whole)) - set(SITE.settings)
     assert list_omitted_steps(free, whole) == (2,)
+
+
+def test_the_free_plan_names_a_loss_that_it_makes_fatal():
+    """A team would take the free steps, unaware that the master then needs the other site."""
+    evaluator = make_evaluator()
+    assert list_new_losses(evaluator, (*GUARD.settings, *OLD_HOST.settings)) == ("west",)
+    assert list_new_losses(evaluator, PERSIST.settings) == ()
 
 
 def test_a_safeguard_whose_replica_was_bought_gets_another():

@@ -91,7 +91,8 @@ def test_a_phone_shows_the_changes_at_once(review, show) -> None:
     assert re.fullmatch(
         r"Make \d changes: .*(long split brains end|risk falls .* none seen)", title
     )
-    assert re.fullmatch(r"The plan needs 1 more site.* Steps .* alone need no purchase\.", decision)
+    free = r"Steps .* alone need no purchase\. The loss of west is then fatal\."
+    assert re.fullmatch(f"The plan needs 1 more site.* {free}", decision)
     for step in review.changes.steps:
         assert front.count(" ".join(shorten_change(step.remedy.change).split())) == 1
 
