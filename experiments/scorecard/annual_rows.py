@@ -70,8 +70,9 @@ def describe_levels(conclusion: Conclusion, metric: Metric) -> str:
     amounts = fit_format(conclusion.main, metric)._replace(has_one_unit=False)
     largest = max(filter(None, means), key=lambda mean: mean.estimate_or_bound)
     levels = {write_level(mean, amounts) for mean in means}
-    is_range = len(levels) > 1 and largest.estimate and not largest.is_undersampled
-    return f"{name_briefly(metric)} {'up to ' if is_range else ''}{write_level(largest, amounts)}"
+    level = write_level(largest, amounts)
+    is_range = len(levels) > 1 and level[:1].isdigit()  # A bound has its own words.
+    return f"{name_briefly(metric)} {'up to ' if is_range else ''}{level}"
 
 
 def fit_format(choice: Choice, metric: Metric) -> AmountFormat:

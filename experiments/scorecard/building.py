@@ -187,7 +187,8 @@ class ScorecardBuilder:
         inputs = self.points.inputs
         if inputs and not option.values:
             settings = list_settings(inputs[reference.name].design, inputs[option.name].design)
-            notes += settings if len(settings) <= MAX_SETTINGS else []
+            is_news = len(settings) <= MAX_SETTINGS and settings != [self.names.label(option)]
+            notes += settings if is_news else []
 
         return GridColumn(
             label=self.names.label(option),

@@ -13,6 +13,6 @@ OUTAGE: Final = "#39424A"
 TWO_MASTERS: Final = "#5E1A55"
 """The tiles of a lasting harm. That of two masters also has a frame, so that print shows it."""
 
-TODAY: Final = "#F1F3F5"
+TODAY: Final = "#EFF1F4"  # The palette of a notebook would merge a lighter one with white.
 INK: Final = "#1B2227"
 NOTES: Final = "#595959"

@@ -36,7 +36,7 @@ class _Column(NamedTuple):
 
 def _list_changed_columns(name: str, plan: AdvicePlan) -> list[_Column]:
     count = len(plan.steps)
-    title = f"All {count} steps" if count > 1 else "With the step"
+    title = {1: "With the step", 2: "Both steps"}.get(count, f"All {count} steps")
     final = _Column(f"{name}-improved", title, plan.settings)
 
     if plan.free is None:

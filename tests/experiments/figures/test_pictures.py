@@ -18,6 +18,7 @@ from sengu.experiments.figures import fonts, palette
 from sengu.experiments.figures.picture import make_target, new_figure, save, to_picture
 from sengu.experiments.figures.size import DOCUMENT, parse_size
 from sengu.experiments.figures.style import STATE_STYLES, figure_style
+from sengu.experiments.scorecard.colours import TODAY
 from tests.support.given_years import plot_years
 from tests.support.parameters import one_in
 
@@ -87,6 +88,14 @@ def test_a_thin_bar_keeps_its_colour_in_a_notebook() -> None:
     pixels = imread(BytesIO(to_picture(ax, "bars").png()))[..., :3]
     for colour in (palette.DEGRADED, palette.DOWN):
         assert np.abs(pixels - to_rgb(colour)).max(axis=-1).min() < 0.08, colour
+
+
+def test_todays_column_stays_shaded_in_a_notebook() -> None:
+    """If this fails, the reduced PNG palette paints the shade white."""
+    _, ax = new_figure()
+    ax.axvspan(0.4, 0.6, color=TODAY)
+    pixels = imread(BytesIO(to_picture(ax, "a column").png()))[..., :3]
+    assert (np.abs(pixels - to_rgb(TODAY)).max(axis=-1) < 0.02).mean() > 0.05
 
 
 def test_a_colour_has_one_meaning() -> None:

@@ -183,7 +183,7 @@ def test_a_design_without_steps_has_a_decision(review: Review) -> None:
         unchanged = run_review(review.plan, build_execution(1, None, None))
     sheet = read_sheet(render(with_subject(unchanged, outlook=review.outlook)))
     assert "No change is recommended On average " in sheet
-    assert not re.search(r"All \d steps", sheet) and "The steps" not in sheet
+    assert not re.search(r"(All \d|Both) steps", sheet) and "The steps" not in sheet
 
 
 def test_each_profile_has_its_figures(tmp_path: Path) -> None:
