@@ -2,9 +2,10 @@
 
 The info string of a fenced block says what it is:
 
-- ``yaml NAME.yaml``: a file to save;
+- ``yaml NAME.yaml``, ``csv NAME.csv``: a file to save;
+- ``python``: code that continues the page's earlier blocks, but not ``python skip``;
 - ``sh``: commands, of which those that begin with ``sengu`` are run, but not in ``sh skip``;
-- ``text output``: the output of the commands above it. ``text output PATTERN`` keeps the lines
+- ``text output``: the output of the block above it. ``text output PATTERN`` keeps the lines
   that match a regular expression, ``head=N`` the first N lines, and ``from=PATTERN`` the paragraph
   that matches and the next one, such as a caption and its table. ``match=PATTERN`` keeps
   each match, which may span lines.
@@ -18,6 +19,8 @@ import shlex
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import chdir, redirect_stdout
+from io import StringIO
 from itertools import dropwhile, islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -27,12 +30,14 @@ lazy from PIL import Image
 
 from docs.writers.markdown import BLOCK, LINK, ROOT, fenced
 
+_GUIDES: Final = ("assessing", "tutorial", "gallery", "python", "comparing", "profiles", "studies")
 PAGES: Final = {
     "readme": ROOT / "README.md",
-    "assessing": ROOT / "docs/assessing.md",
-    "tutorial": ROOT / "docs/tutorial.md",
-    "gallery": ROOT / "docs/gallery.md",
+    **{name: ROOT / f"docs/{name}.md" for name in _GUIDES},
 }
+_DESIGNS: Final = ROOT / "docs/designs.md"
+"""The page whose files the other pages may use."""
+
 _FAILURES: Final = ("Traceback", "sengu: internal error", "sengu: a worker process")
 _COLUMNS: Final = "100"
 # Figures have few flat colours: a palette makes the file a third of its size.
@@ -57,20 +62,24 @@ def parse_commands(script: str) -> Iterator[Command]:
 def save_files(text: str, directory: Path) -> None:
     """Save the files shown on a page, concatenating blocks that have the same name."""
     for block in BLOCK.finditer(text):
-        if named := re.fullmatch(r"yaml (\S+\.yaml)", block["info"]):
+        if named := re.fullmatch(r"(?:yaml|csv) (\S+\.\w+)", block["info"]):
             with (directory / named[1]).open("a", encoding="utf-8") as file:
                 file.write(block["text"])
 
 
 def run_examples(text: str, directory: Path) -> str:
     """Run a page's commands in ``directory``, and return the page with their current output."""
+    save_files(_DESIGNS.read_text(encoding="utf-8"), directory)
     save_files(text, directory)
+    names: dict[str, object] = {}
     printed = ""
 
     def update(block: re.Match[str]) -> str:
         nonlocal printed
         if block["info"] == "sh":
             printed = "".join(_run(command, directory) for command in parse_commands(block["text"]))
+        elif block["info"] == "python":
+            printed = _run_python(block["text"], names, directory)
         elif block["info"].startswith("text output"):
             selector = block["info"].removeprefix("text output").strip()
             return fenced(block["info"], _select_excerpt(printed, selector))
@@ -107,6 +116,12 @@ def _run(command: Command, directory: Path) -> str:
     return ""
 
 
+def _run_python(code: str, names: dict[str, object], directory: Path) -> str:
+    with chdir(directory), redirect_stdout(StringIO()) as printed:
+        exec(code, names)
+    return printed.getvalue()
+
+
 def has_failed(process: subprocess.CompletedProcess[str]) -> bool:
     """Return whether a command ended without a result. Exit code 1 may only report a finding."""
     if process.returncode not in (0, 1):
@@ -120,7 +135,7 @@ def _select_excerpt(printed: str, selector: str) -> str:
         lines = lines[: int(selector.removeprefix("head="))]
     elif selector.startswith("match="):
         matches = re.finditer(selector.removeprefix("match="), printed, re.MULTILINE)
-        lines = "".join(match[0] for match in matches).splitlines()
+        lines = [line.rstrip() for line in "".join(match[0] for match in matches).splitlines()]
     elif selector.startswith("from="):
         paragraphs = "\n".join(lines).split("\n\n")
         pattern = re.compile(selector.removeprefix("from="))

@@ -391,8 +391,7 @@ def _render_evidence() -> dict[str, str]:
     levels = (
         f"We compared {len(evidences) - counts[Level.SOURCE_ONLY]} of sengu's {len(evidences)} "
         f"program models with real servers. {counts[Level.PREDICTED]} of them **predicted** "
-        f"measurements that they were not tuned to, and {counts[Level.FITTED]} were **fitted** "
-        "to their measurements. "
+        f"their measurements in a blind test, and {counts[Level.FITTED]} were **fitted** to them. "
         f"The other {counts[Level.SOURCE_ONLY]} follow **only source code or manuals**."
     )
     return {"evidence": table(("model", "level", "basis"), evidences), "levels": levels}

@@ -164,7 +164,7 @@ def test_the_case_study_shows_the_pictures_of_its_notebooks() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["readme", "assessing", "tutorial"])
+@pytest.mark.parametrize("name", [name for name in GENERATED if name != "gallery"])
 def test_examples_print_what_the_page_shows(name: str, tmp_path: Path) -> None:
     """A reader would get different numbers from those on the page."""
     text = GENERATED[name].read_text(encoding="utf-8")
