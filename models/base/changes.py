@@ -240,8 +240,8 @@ def _find_busy_hosts(design: DesignSpec) -> set[str]:
 def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose moving a voter to another site, if the loss of one site would break the quorum.
 
-    A host that runs only voters and replicas is moved whole. Any voter can move to an existing
-    host, and one on a busy host also to a new host.
+    A host that runs only voters is moved whole. Any voter can move to an existing host. One on a
+    busy host can also move to a new host, or with its host if only replicas keep that busy.
     """
     groups: dict[tuple[str | int, ...], list[PlacedProgram]] = {}
     for program in programs_of(design, system):
@@ -271,11 +271,12 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
         if idle:
             for target in (free_site, *other_sites):
                 yield _move_voter_host(design, idle[0], target)
-        elif movable := [voter for voter in at_site if voter.host not in pinned_hosts]:
-            yield _move_voter_host(design, movable[-1], free_site)
         if targets := _choose_voter_targets(design, group):
             yield _move_voters(design, group, targets)
         if not idle:
+            # These come last, and so lose a tie: a moved replica takes the next master with it.
+            if movable := [voter for voter in at_site if voter.host not in pinned_hosts]:
+                yield _move_voter_host(design, movable[-1], free_site)
             yield _move_voter_to_new_host(design, group, at_site[-1], free_site)
 
 

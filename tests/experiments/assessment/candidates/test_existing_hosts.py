@@ -88,6 +88,19 @@ def test_data_stays_off_the_hosts_of_applications():
     assert not list_voter_moves(parse_design(text + "applications: {web: [web1, spare]}"))
 
 
+def test_a_voter_moves_alone_rather_than_with_a_replica():
+    """The next master would be at the other site, which left 1.5 times the harm."""
+    design = parse_design("""
+        hosts: {x: [db1, db2, web1], y: [db3], z: [ops]}
+        mysql: {db: [db1, db2, db3]}
+        mysqlfailover: {monitor: ops}
+        consul: {servers: [db1, db2, ops]}
+        applications: {web: {instances: [web1], stores: {db: consul}}}
+    """)
+    texts = [change.text for change in proposed_changes(design.spec)]
+    assert texts.index("Put the Consul server of db2 on db3") < texts.index("Put db2 at y")
+
+
 def test_a_replica_uses_a_witness_that_monitors_another_store():
     """A user would buy a host beside one that only decides failovers."""
     design = parse_design("""
