@@ -206,7 +206,7 @@ def test_an_untitled_design_is_captioned_by_its_name(settings, caption) -> None:
     rates = {"profile.faults.alone.mtbf": ["1y", "2y"]}
     swept = sengu.sweep(untitled, PROFILE, rates, years=1, settings=settings)
     texts = [text.get_text() for text in swept.figure().figure.axes[0].texts]
-    assert f". Design: {caption}, with your own" in " ".join(" ".join(texts).split())
+    assert " ".join(texts[0].split()).startswith(f"Design: {caption}, with your own")
 
 
 def test_all_tables_of_a_sweep_can_be_joined(by_model) -> None:

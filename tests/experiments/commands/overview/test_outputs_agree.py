@@ -221,10 +221,13 @@ def check_findings(outputs: Outputs) -> None:
     assert [finding["heading"] for finding in outputs.board["findings"]["findings"]] == headings
 
     for letter, finding in zip(name_findings([1, 2, 3]), findings, strict=False):
-        assert flatten(f"{letter} {finding.harm} {finding.heading}") in page
         assert flatten(finding.heading) in outputs.faults
+        annual = finding.annual
+        fault = f"{annual.faults}, {annual.frequency}." if annual else finding.heading[1:]
+        assert flatten(fault) in page
 
         (summary,) = re.findall(rf"(?m)^{letter}  (.*)$", outputs.screen)
+        assert flatten(f"{letter} {finding.harm} {summary.removesuffix('.')}") in page
         assert flatten(f"Finding {letter}: {summary}") in page or not outputs.answer.steps
 
 
@@ -232,14 +235,16 @@ def check_steps(outputs: Outputs) -> None:
     """Compare the steps, their order, and which of them are the main ones."""
     steps = outputs.answer.steps
     marks = [step["is_main"] for step in steps]
-    on_screen = re.findall(r"(?m)^\d+(\*?) +[A-Z]", outputs.screen)
-    assert [bool(star) for star in on_screen] == [mark and len(steps) > 1 for mark in marks]
+    on_screen = re.findall(r"(?m)^\d+(\*?) +([A-Z].*)", outputs.screen)
+    assert [bool(star) for star, _ in on_screen] == [mark and len(steps) > 1 for mark in marks]
 
     on_board = outputs.board["steps"]["steps"]
     assert [list(step["settings"]) for step in on_board] == [step["set"] for step in steps]
     assert [step["is_main"] for step in on_board] == marks
 
-    on_page = re.findall(r'</a></dt><dd><span class="(main)?">(.*?)</span>', outputs.html)
-    assert [read_page(text) for _, text in on_page] == [flatten(step["change"]) for step in steps]
+    on_page = re.findall(r'</a></th>\s*<td><span class="(main)?">(.*?)</span>', outputs.html)
+    for (_, text), (_, line) in zip(on_page, on_screen, strict=True):
+        assert line.startswith(read_page(text))
+    assert all(flatten(step["change"]) in read_page(outputs.html) for step in steps)
     assert [bool(mark) for mark, _ in on_page] == marks
     assert all(flatten(step["change"]) in outputs.faults for step in steps)
