@@ -28,7 +28,7 @@ def list_safeguards(
     design = current.design.spec
 
     def helps(change: ProposedChange) -> bool:
-        if change.adds_site or current.is_undone_by(change):
+        if change.adds_site or current.is_undone_by(change) or search.history.is_rejected(change):
             return False
         if current.variants.build(Scenario(change.settings)) is None:
             return False
@@ -39,7 +39,7 @@ def list_safeguards(
     changes = candidate_fixes(design, ("split brain", "lost writes"))
     for change in select_involved(design, changes, stores):
         protects = change.against != "outage" or change.kind in _PROTECTIVE_KINDS
-        if protects and not search.history.is_rejected(change) and helps(change):
+        if protects and helps(change):
             redundant = preserve_redundancy(current, change, helps)
             if redundant:
                 yield redundant

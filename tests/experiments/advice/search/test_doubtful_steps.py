@@ -11,7 +11,9 @@ from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.search.doubtful_steps import drop_doubtful_step
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.required_steps import add_required_steps
+from sengu.experiments.advice.search.safeguards import list_safeguards
 from sengu.experiments.advice.steps.step import get_settings, make_steps
+from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, weigh_year
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -99,6 +101,16 @@ def test_a_dropped_timer_does_not_return_as_a_required_step():
 
     search.sample.measure = lambda *_: np.zeros((1, 3))
     assert TIMER.settings[0] not in get_settings(add_required_steps(search, ()))
+
+
+def test_a_dropped_safeguard_does_not_return_with_the_same_replica():
+    """The final check would add and drop it for ever."""
+    search, _ = make_pass([], without_s=100)
+    offered = list(list_safeguards(search, (), succeeds=lambda settings: True))
+    guard = next(change for change in offered if len(change.actions) > 1)
+
+    search.history.reject(Veto(guard, objection="harmful"))
+    assert guard not in list_safeguards(search, (), succeeds=lambda settings: True)
 
 
 def advise(design, profile):
