@@ -77,7 +77,7 @@ def _veto_harmful_step(search: StepSearch, *, rejected: PlanSteps, shorter: Plan
     without = estimate_effect(search.evaluator, get_settings(shorter)).after
     with_step = estimate_effect(search.evaluator, get_settings(rejected)).after
     effect = AnnualEffect(before=without, after=with_step)
-    if effect.worse and effect.net_gain_s <= -MIN_GAIN_S:
+    if effect.is_ruinous or (effect.worse and effect.net_gain_s <= -MIN_GAIN_S):
         search.history.reject(Veto(further[0].remedy.change, objection="harmful"))
 
 
@@ -109,6 +109,9 @@ def is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect, original_s:
 
     ``original_s`` is the weighted harm of the unchanged design, which sets the price of a host.
     """
+    if effect.is_ruinous:
+        return False
+
     ranked_steps = [step for step in steps if not step.is_required]
     if not ranked_steps:
         # Required steps and drops need no gain, as long as no harm rises.

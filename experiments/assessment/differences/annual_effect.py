@@ -5,6 +5,7 @@ from functools import lru_cache
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.estimate.analysis.model_estimates import ModelEstimates
+from sengu.experiments.estimate.analysis.periods import DAY_S
 from sengu.experiments.estimate.annual.amounts import format_mean
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
@@ -78,6 +79,11 @@ class AnnualEffect(NamedTuple):
     def net_gain_s(self) -> float:
         """The weighted sum of the reductions of all harms, in seconds a year."""
         return sum(weight * self._reduction(harm) for harm, weight in WEIGHTS_S.items())
+
+    @property
+    def is_ruinous(self) -> bool:
+        """Whether the downtime rises by over a day a year. Heuristic: no gain is worth that."""
+        return -self._reduction(DOWNTIME) > DAY_S
 
     @property
     def better(self) -> list[Metric]:

@@ -45,6 +45,9 @@ ERROR_FIX = make_step(hosts=1, fixed_rules=("a-rule",))
         # A trade-off needs a net gain.
         ([OPTION], make_effect((600, 700), split_brain_s=(300, 190)), True),
         ([OPTION], make_effect((600, 700), split_brain_s=(300, 210)), False),
+        # No gain pays for a day of downtime.
+        ([OPTION], make_effect((600, 86_000), split_brain_s=(1e6, 0)), True),
+        ([OPTION], make_effect((600, 88_000), split_brain_s=(1e6, 0)), False),
         # The fix of an error needs no gain, and its host is free.
         ([ERROR_FIX], make_effect((600, 600)), True),
         ([ERROR_FIX], make_effect((600, 610)), True),
