@@ -214,7 +214,7 @@ def test_a_site_gets_no_credit_for_the_settings_after_it():
     path = DESIGNS / "mysql.yaml"
     profile = sengu.profile("two-regions").spec
     plan = advise(path, profile, seed=2)
-    assert set(plan.settings) == set(KNOWN_GOOD["mysql"])
+    assert set(plan.settings) == {*KNOWN_GOOD["mysql"], "mysqlfailover.monitor.force=yes"}
 
     others = [setting for setting in plan.settings if setting != THIRD_SITE]
     without_site = estimate_year(Design.of(path, others).spec, profile)

@@ -229,14 +229,19 @@ def test_renaming_is_no_change() -> None:
 
 @pytest.mark.slow
 def test_another_equivalent_host_is_no_change() -> None:
-    """The check would fail whenever an application server is added."""
+    """The faults of an added application server would be reported as new."""
     more = TWO_SITES.replace("db1: fra", "app3: fra, db1: fra").replace("app2]", "app2, app3]")
-    # Three instances lose more writes on a replaced master; that change is real.
+    # These changes are real: more writes are lost, and a cut stops another share of the users.
     for result in (against(more), against(TWO_SITES, more)):
         changed = {change.name for change in (*result.worse, *result.better)}
         assert changed == {
             "hang patroni@db1",
             "partition fra",
+            "partition ber",
+            "cut ber-fra",
+            "partition fra with db2 as master",
+            "partition ber with db2 as master",
+            "cut ber-fra with db2 as master",
         }
 
 

@@ -40,7 +40,8 @@ METRICS = {
     "split-brain risk": "split_brain_risk",
     "lost writes": "writes_lost_per_year",
 }
-UNITS = {"ms": 1 / 60_000, "s": 1 / 60, "min": 1, "h": 60, "days": 1440, "%": 0.01, "million": 1e6}
+UNITS = {"ms": 1 / 60_000, "s": 1 / 60, "min": 1, "h": 60, "days": 1440, "%": 0.01}
+UNITS |= {"million": 1e6, "billion": 1e9}
 """The factors from a printed unit to that of JSON."""
 
 
@@ -129,7 +130,7 @@ def check_figures(outputs: Outputs) -> None:
     sheet = read_page(outputs.html.partition('<section id="year">')[2].partition("</table>")[0])
     slide = outputs.answer.frame
     for text in slide["text"]:
-        assert flatten(text) in sheet
+        check_cell(flatten(text), sheet)
 
     full_rows = {}
     if outputs.answer.steps:
@@ -158,6 +159,14 @@ def check_figures(outputs: Outputs) -> None:
         for cell, year in zip(cells, years, strict=True):
             assert_is_rounded(cell, year["metrics"][metric])
         assert_is_rounded(board_now[label][0], point["metrics"][metric])
+
+
+def check_cell(text: str, sheet: str) -> None:
+    """Find a slide's cell in the review, whose incidents also have the trials of its own table."""
+    if text not in sheet:
+        outage_s = int(text.removesuffix(" s"))
+        incidents = sheet.partition("An average year")[0]
+        assert any(abs(int(each) - outage_s) <= 1 for each in re.findall(r"(\d+) s", incidents))
 
 
 def run_like_slide(slide: Any, changed: sengu.Design) -> dict[str, Any]:

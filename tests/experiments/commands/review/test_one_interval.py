@@ -107,7 +107,7 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
         for number, value in values:
             known.setdefault(number(value.estimate), set()).add(value.ci(number, brief=True))
     # Counts and shares of two digits are too often equal by chance.
-    known = {text: bounds for text, bounds in known.items() if text.endswith((" min", " h"))}
+    known = {text: known[text] for text in known if text.endswith((" min", " h", ",000"))}
     places = {
         "results": extract_page_text(study._repr_html_()),
         "summary": extract_page_text(study.summary()._repr_html_()),

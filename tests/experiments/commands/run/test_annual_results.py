@@ -129,7 +129,8 @@ def test_the_python_guide_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
     names: dict[str, Any] = {"ax": Figure().add_subplot(), "profile": "two-regions"}
     for block in re.findall(r"```python\n(.*?)```", guide, re.DOTALL):
         exec(block, names)
-    assert (tmp_path / "designs.png").exists()
+    pictures = re.findall(r'\.save\("(\w+\.png)"\)', guide)
+    assert pictures and all((tmp_path / name).exists() for name in pictures)
     for call, described in re.findall(r"^\| `(.*?)` \| .*? \| (.*) \|$", guide, re.MULTILINE):
         result = eval(call.replace("trials=100", "trials=2"), names)
         assert {*re.findall(r"`([a-z]\w*)`", described)} <= {*result.frame}, call
