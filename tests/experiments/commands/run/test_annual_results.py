@@ -127,7 +127,7 @@ def test_the_python_guide_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
     guide = (ROOT / "docs/python.md").read_text(encoding="utf-8")
     monkeypatch.chdir(tmp_path)
     names: dict[str, Any] = {"ax": Figure().add_subplot(), "profile": "two-regions"}
-    for block in re.findall(r"```python\n(.*?)```", guide, re.DOTALL):
+    for block in re.findall(r"```python[ \w]*\n(.*?)```", guide, re.DOTALL):
         exec(block, names)
     pictures = re.findall(r'\.save\("(\w+\.png)"\)', guide)
     assert pictures and all((tmp_path / name).exists() for name in pictures)
