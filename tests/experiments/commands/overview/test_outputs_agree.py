@@ -130,7 +130,7 @@ def check_figures(outputs: Outputs) -> None:
     sheet = read_page(outputs.html.partition('<section id="year">')[2].partition("</table>")[0])
     slide = outputs.answer.frame
     for text in slide["text"]:
-        check_cell(flatten(text), sheet)
+        assert flatten(text) in sheet
 
     full_rows = {}
     if outputs.answer.steps:
@@ -159,14 +159,6 @@ def check_figures(outputs: Outputs) -> None:
         for cell, year in zip(cells, years, strict=True):
             assert_is_rounded(cell, year["metrics"][metric])
         assert_is_rounded(board_now[label][0], point["metrics"][metric])
-
-
-def check_cell(text: str, sheet: str) -> None:
-    """Find a slide's cell in the review, whose incidents also have the trials of its own table."""
-    if text not in sheet:
-        outage_s = int(text.removesuffix(" s"))
-        incidents = sheet.partition("An average year")[0]
-        assert any(abs(int(each) - outage_s) <= 1 for each in re.findall(r"(\d+) s", incidents))
 
 
 def run_like_slide(slide: Any, changed: sengu.Design) -> dict[str, Any]:
