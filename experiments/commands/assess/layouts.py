@@ -14,7 +14,7 @@ from sengu.experiments.commands.assess.introduction import format_design, list_l
 from sengu.experiments.commands.assess.request import AssessmentRequest
 from sengu.experiments.commands.assess.stage import Stage
 from sengu.experiments.commands.assess.violations import format_blocking_errors, format_headlines
-from sengu.experiments.commands.base.planning import describe_unmodelled
+from sengu.experiments.commands.base.planning import NO_RESTART, describe_unmodelled
 from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.config_files.blocking_errors import find_design_errors
 from sengu.experiments.display.fields import Field, format_fields
@@ -150,14 +150,12 @@ class FirstScreen(ReportLayout):
 
     def _list_remarks(self, assessment: Assessment) -> Iterator[str]:
         request = assessment.request
-        design = request.design
         year = _get_year(assessment)
-        unmodelled = describe_unmodelled(design.name, design.spec, request.profile.spec)
 
         yield from brief_remarks.describe_blocking_errors(assessment.plan, assessment.verdict)
         yield from brief_remarks.describe_decisive_assumptions(assessment.verdict)
         yield from remark_on_year(year, brief=True)
-        yield from format_notes([note for note in request.notes if note != unmodelled])
+        yield from format_notes(_select_notes(request))
         yield from _list_caveats(request, year)
 
 
@@ -212,6 +210,18 @@ class FullReport(ReportLayout):
 def _get_year(assessment: Assessment) -> YearlyTotal:
     assert assessment.year is not None
     return assessment.year
+
+
+def _select_notes(request: AssessmentRequest) -> list[str]:
+    """Return the notes of the first screen. It only counts the warnings, so none repeats one."""
+    design = request.design
+    unmodelled = describe_unmodelled(design.name, design.spec, request.profile.spec)
+    notes = [note for note in request.notes if note != unmodelled]
+
+    warned = {violation.rule.name for violation in list_lesser_violations(design)}
+    if "nobody-restarts-it" in warned:
+        return [note for note in notes if NO_RESTART not in note]
+    return notes
 
 
 def _list_caveats(request: AssessmentRequest, year: YearlyTotal) -> Iterator[str]:

@@ -56,6 +56,9 @@ MAX_YEARS_FOR_PRECISION: Final = 100_000
 MAX_YEARS_TO_DECIDE: Final = 10_000
 """The default limit on the years of a study with ``decide``."""
 
+NO_RESTART: Final = "no restart is set"
+"""Part of the note on a program that a profile kills, and that has no supervisor."""
+
 Note = Callable[[str], object]
 """Called with each warning about input that is valid but probably unintended."""
 
@@ -271,7 +274,7 @@ def _build_point(
         is_on_call = on_call is not None and (operator is None or operator.on_call)
         recovery = "its host boots" + (" or an outage pages an operator" if is_on_call else "")
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
-        note(f"{killed}, and no restart is set: each stays dead until {recovery}")
+        note(f"{killed}, and {NO_RESTART}: each stays dead until {recovery}")
     for system in find_unkilled_stores(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"

@@ -33,6 +33,9 @@ _REASONS: Final = {
 }
 """The reason for a step, by the harm that it reduces most."""
 
+_MAX_EXPLAINED: Final = 5
+"""Heuristic: in a longer plan, only the main steps and the safeguards say what they are for."""
+
 
 def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
     """Yield the steps, and the findings that they leave."""
@@ -41,7 +44,7 @@ def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
         yield format_heading(_choose_heading(plan))
         for step in describe_steps(plan):
             mark = MAIN_MARK if step.is_main and len(plan.steps) > 1 else ""
-            yield from _format_proposal(step, mark, give_reason(step, plan), plan.settings)
+            yield from _format_proposal(step, mark, plan)
         if plan.free:
             yield plan.free.text if plan.free.omitted else f"{plan.free.text} --all lists it."
     elif plan.findings or plan.errors:
@@ -138,17 +141,25 @@ def shorten_change(change: ProposedChange) -> str:
     return "; ".join([first, *map(lowercase_first, others)])
 
 
-def _format_proposal(
-    proposal: Proposal, mark: str, reason: str, made: Sequence[str]
-) -> Iterator[str]:
+def _is_explained(proposal: Proposal, plan: AdvicePlan) -> bool:
+    """Return whether the screen has room for a step's reason."""
+    if len(plan.steps) <= _MAX_EXPLAINED or not plan.main_steps:
+        return True
+    aims = plan.steps[int(proposal.label) - 1]
+    return proposal.is_main or aims.is_safeguard or aims.cures_losses or aims.survives_restart
+
+
+def _format_proposal(proposal: Proposal, mark: str, plan: AdvicePlan) -> Iterator[str]:
     """Yield the change with its reason and its needs, and then its precautions.
 
-    ``mark`` follows its number. ``made`` are the overrides of all steps.
+    ``mark`` follows its number.
     """
     label = proposal.label
     remedy = proposal.remedy
     text = shorten_change(remedy.change)
 
+    is_explained = _is_explained(proposal, plan)
+    reason = give_reason(proposal, plan) if is_explained else ""
     remarks = [reason] if reason else []
     if needs := list(_list_needs(proposal)):
         remarks.append(f"needs {join_words(needs)}")
@@ -159,10 +170,11 @@ def _format_proposal(
 
     precautions = [*list_precautions(remedy.steps)]
     for action in remedy.change.actions:
-        if action.precaution and action.automated_by not in made:
+        if action.precaution and action.automated_by not in plan.settings:
             precautions.append(action.precaution)
 
-    sentences = [f"{rule.title}." for rule in RULES if rule.name == remedy.change.fixes_defect]
+    defects = [rule.title for rule in RULES if rule.name == remedy.change.fixes_defect]
+    sentences = [f"{defect}." for defect in defects if is_explained]
     sentences += [f"{capitalise_first(precaution)}." for precaution in precautions]
     sentences += [f"Cost: {cost}." for cost in list_costs(remedy.change, ())]
     if sentences:

@@ -15,10 +15,10 @@ from sengu.experiments.text.advice.proposals import describe_steps
 from sengu.models.base.system import ProposedChange
 
 
-def plan_of(credited: tuple[int, ...], needs: dict[int, int]) -> AdvicePlan:
-    """Return four steps, of which some reduce a finding, and some need a later one."""
+def plan_of(credited: tuple[int, ...], needs: dict[int, int], count: int = 4) -> AdvicePlan:
+    """Return steps of which some reduce a finding, and some need a later one."""
     steps = []
-    for number in range(1, 5):
+    for number in range(1, count + 1):
         change = ProposedChange(f"Set option {number}", (f"option{number}=yes",))
         step = PlanStep(Remedy(change), change.settings, example=None)
         steps.append(step._replace(completed_by=needs.get(number, 0)))
@@ -62,4 +62,20 @@ def test_the_screen_marks_the_main_steps_in_their_order() -> None:
         "2* Set option 2 (for A; needs step 4).",
         "3  Set option 3.",
         "4* Set option 4 (for step 2).",
+    ]
+
+
+@pytest.mark.parametrize(("count", "reason"), [(5, " (for a faster failover)"), (6, "")])
+def test_a_long_plan_explains_only_its_main_steps_and_safeguards(count, reason) -> None:
+    """If this fails, the reasons of lesser steps take the room of the warnings below them."""
+    plan = plan_of(credited=(1,), needs={}, count=count)
+    main, lesser, safeguard, *others = plan.steps
+    lesser = lesser._replace(shortens_failover=True)
+    safeguard = safeguard._replace(survives_restart=True)
+    plan = replace(plan, steps=(main, lesser, safeguard, *others))
+
+    assert render_text(format_advice(plan, verdict=None)).strip().splitlines()[1:4] == [
+        "1* Set option 1 (for A).",
+        f"2  Set option 2{reason}.",
+        "3  Set option 3 (to fail over after a restart).",
     ]
