@@ -173,6 +173,15 @@ def complete_case(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
                 trials.extend_to([(fault, case.placement)], seeds)
 
 
+def complete_like_table(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
+    """Give a case the trials of an outcome table: many in every design, if those of any differ."""
+    if not any(result and result.varies for result in case.read(designs)):
+        return
+    for fault, trials in zip(case.faults, designs, strict=True):
+        if fault:
+            trials.extend([(fault, case.placement)], many=True)
+
+
 def _has_doubtful_harm(result: FaultResult) -> bool:
     return any(result.is_notable(harm) and not result.is_established(harm) for harm in FATAL)
 

@@ -19,6 +19,7 @@ from sengu.experiments.assessment.table.cases import (
     changes_harm,
     choose_cases,
     complete_case,
+    complete_like_table,
     find_death,
     list_cases,
     list_fatal_cases,
@@ -69,10 +70,13 @@ def _screen(evaluator: FixEvaluator, placement: Placement, only_losses: bool) ->
     return [FaultCase(outcome, placement) for outcome in outcomes.values()]
 
 
-def complete_trials(columns: Mapping[str, DesignTrials], *, with_rows: bool = True) -> FaultTrials:
+def complete_trials(
+    columns: Mapping[str, DesignTrials], *, with_rows: bool = True, like_table: bool = False
+) -> FaultTrials:
     """Run the further trials of some designs by name, of which the first is the reference.
 
-    Names with the same design share their `DesignTrials`.
+    Names with the same design share their `DesignTrials`. With ``like_table``, the rows have as
+    many trials as in an outcome table.
     """
     designs = list(dict.fromkeys(columns.values()))
     _settle_losses(designs)
@@ -85,6 +89,9 @@ def complete_trials(columns: Mapping[str, DesignTrials], *, with_rows: bool = Tr
     if death:
         complete_case(death, designs)
     chosen = dict(zip(designs, choose_cases(designs, death), strict=True))
+    if like_table:
+        for case in filter(None, (death, *chosen.values())):
+            complete_like_table(case, designs)
 
     compared = [read_case(death, columns)] if death else []
     for case in dict.fromkeys(filter(None, chosen.values())):

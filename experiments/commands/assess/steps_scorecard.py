@@ -76,7 +76,8 @@ def compare_steps(
     seed = evaluator.seeds.start
     study = Study(tuple(points), DEFAULT_YEARS, seed, life_runs=SERVICE_LIFE_YEARS)
     context = StudyContext(long_split_brain_s, titles={each.name: each.title for each in changed})
-    context = context.with_trials(try_faults(study, {}, execution.workers))
+    # The review shows this scorecard beside an outcome table.
+    context = context.with_trials(try_faults(study, {}, execution.workers, like_table=True))
 
     # Whole years can only be paired with whole years.
     if whole_years:

@@ -61,6 +61,7 @@ def try_faults(
     workers: int,
     *,
     with_rows: bool = True,
+    like_table: bool = False,
 ) -> FaultTrials:
     """Screen the faults of each design; the reference has the most ``current`` values.
 
@@ -77,7 +78,7 @@ def try_faults(
 
         tried = dict(zip(evaluators, screened, strict=True))
         columns = {name: tried[evaluator] for name, evaluator in by_name.items()}
-        return complete_trials(columns, with_rows=has_rows)
+        return complete_trials(columns, with_rows=has_rows, like_table=like_table)
 
 
 def tabulate_outcomes(
