@@ -51,6 +51,7 @@ mysqlfailover:
     register-retry: 5s
     tcp-retries2: 5
     tcp-syn-retries: 2
+    force: yes
 consul:
   version: 0.5.2
   servers: [admin01, consul01, consul02]
