@@ -67,7 +67,7 @@ _PLANS: Final = (
         name="patroni",
         deploy=PatroniDeployment,
         programs=("patroni", "patronictl", "etcd"),
-        faults={"down a": 70, "cut east-west": 50},
+        faults={"down a": 70, "cut east-west": 110},
     ),
     Plan(
         name="consul-name",

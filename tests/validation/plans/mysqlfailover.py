@@ -97,9 +97,8 @@ class Monitor:
         self.log.touch()
         offset = len(self.log.read_text(encoding="utf-8"))
 
-        words = [f"{name}={value}" for name, value in self.options.items()]
-        if force:
-            words.append("--force")
+        options = self.options | {"--force": ""} if force else self.options
+        words = [f"{name}={value}" if value else name for name, value in options.items()]
         run_on(self.spec.host, f"env -C {self.directory} mysqlfailover {shlex.join(words)}")
         await wait_until("mysqlfailover", has_reported)
 

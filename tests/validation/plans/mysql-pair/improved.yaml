@@ -15,7 +15,7 @@ mysqlfailover:
     register-retry: 5s
     tcp-retries2: 5
     tcp-syn-retries: 2
-    interval: 5s
+    force: yes
 consul: {version: "1.7.3", servers: [web1, web2, admin]}
 applications:
   web:

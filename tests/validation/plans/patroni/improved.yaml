@@ -1,6 +1,6 @@
 hosts: {a: east, b: west, c: third, web1: east, web2: west}
 postgresql: {pg: {primary: a, replicas: [b]}}
-patroni: {pg: {postgresql: {use-pg-rewind: yes}, loop-wait: 5s}}
+patroni: {pg: {postgresql: {use-pg-rewind: yes}, synchronous-mode: yes, loop-wait: 5s}}
 etcd: {members: [a, b, c]}
 haproxy:
   local:
