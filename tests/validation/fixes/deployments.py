@@ -247,6 +247,7 @@ DESIGNS: Final[Mapping[str, tuple[object, tuple[str, ...]]]] = {
             "mysqlfailover.monitor.exec-after=register-master-db.sh",
         ),
     ),
+    "monitored-by-a-daemon": (_MONITORED, ("mysqlfailover.monitor.daemon=yes",)),
     "monitored-on-a-server": (_MONITORED, ("mysqlfailover.monitor.host=b", *_VIRTUAL_IP)),
 }
 """Designs without files, each with its overrides."""

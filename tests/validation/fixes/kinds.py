@@ -32,8 +32,11 @@ PARTLY_READ: Final = "the simulated design, but for its structural changes"
 NO_FILES: Final = "no files"
 RESULTS: Final = (SAME, PARTLY_READ, NO_SETTING, NOT_READ, NO_FILES)
 
-STRUCTURAL: Final = ("exec-fail-check", "gtid-mode", "master-connect-retry", "master-retry-count")
-"""The keys for which a fix that has lines states a target, because no line of a file sets them."""
+STRUCTURAL: Final = (
+    *("exec-fail-check", "gtid-mode", "raft-enabled"),
+    *("master-connect-retry", "master-retry-count"),
+)
+"""The keys for which a fix that has lines states a target, because no line alone sets them."""
 
 _SLOW: Final = ("2min", "10min", "60s", "40s", "20s", "12s", "10s", "2s", "200ms", "4h")
 """Durations that the generator may want to change, one of which a design accepts."""

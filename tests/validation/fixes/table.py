@@ -35,7 +35,15 @@ def list_lines(row: Mapping[str, str]) -> list[str]:
 
 def find_missing(program: str) -> list[str]:
     """Return the executables that the trials of a program need, but do not find."""
-    return [name for name in ("unshare", "ip", *PROGRAMS[program].needs) if not shutil.which(name)]
+    needs = ("unshare", "ip", *PROGRAMS[program].needs)
+    missing = [name for name in needs if not shutil.which(name)]
+    if program == "MySQL" and not missing and not _has_mysql_8():
+        return ["the mysqld of MySQL 8"]
+    return missing
+
+
+def _has_mysql_8() -> bool:
+    return b" Ver 8." in subprocess.check_output(["mysqld", "--version"])
 
 
 def run_isolated(module: str, *arguments: str) -> bytes:
