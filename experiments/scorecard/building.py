@@ -254,8 +254,9 @@ class ScorecardBuilder:
         if any(levels) and len(self.conclusion.main.options) > 1:
             yield f"No clear difference: {'; '.join(filter(None, levels))}"
 
-        if fatal := describe_fatal(self.points, self._focus, self._incidents):
-            yield f"Still fatal: {'; '.join(fatal)}"
+        reference = self.conclusion.main.reference
+        if fatal := describe_fatal(self.points, self._focus, reference, self._incidents):
+            yield fatal
 
     # The footnote
 

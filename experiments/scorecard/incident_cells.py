@@ -177,19 +177,29 @@ def _describe_rate(
 
 
 def describe_fatal(
-    points: SweptPoints, option: ComparedOption, shown: Sequence[ComparedFault]
-) -> list[str]:
-    """Name the likeliest lasting harms of an option that no row shows, each with its frequency."""
+    points: SweptPoints,
+    option: ComparedOption,
+    reference: ComparedOption,
+    shown: Sequence[ComparedFault],
+) -> str:
+    """Name the likeliest lasting harms of an option that no row shows, each with its frequency.
+
+    They are "still" fatal only if the ``reference`` is known to have them too.
+    """
     faults = [row.name_in(option.name) for row in shown if option.name in row.results]
+    rows = [row for row in points.fatal if option.name in row.results and row.fault not in faults]
+    if not rows:
+        return ""
+
+    known = [(row.fault, row.placement) for row in points.fatal if reference.name in row.results]
+    is_unchanged = all((row.fault, row.placement) in known for row in rows)
+    label = "Still fatal" if is_unchanged else "Fatal with this choice"
 
     texts = []
-    for row in points.fatal:
-        result = row.results.get(option.name)
-        if result is None or row.fault in faults:
-            continue
-
+    for row in rows:
+        result = row.results[option.name]
         is_plain = result.stops_all_users and result.is_nearly_certain(Harm.DOWN)
         harms = [_name_with_share(result, h) for h in IN_ORDER_OF_TIME if result.is_usual(h)]
         remarks = [_describe_rate(row, points, [option]), *([] if is_plain else harms[-1:])]
         texts.append(f"{name_incident(row, points)} ({', '.join(filter(None, remarks))})")
-    return texts
+    return f"{label}: {'; '.join(texts)}"

@@ -8,7 +8,9 @@ import sengu
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.fault_trials import LossVerdicts
+from sengu.experiments.estimate.fault_trials import ComparedFault, LossVerdicts
+from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE, FAILOVERS_TRUE, WRITES_LOST
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.scorecard.fault_names import name_item
@@ -68,6 +70,17 @@ def test_more_hardware_is_a_cost_that_decides_nothing(settings, cost):
     points = build([20, 5], {"a": {}, "b": settings})
     assert conclude(points).best == "b"
     assert read_row(scorecard_of(points), "Needs") == ["", cost]
+
+
+@pytest.mark.parametrize(
+    ("fatal_in", "label"), [("ab", "Still fatal"), ("b", "Fatal with this choice")]
+)
+def test_only_a_harm_of_today_is_still_fatal(fatal_in, label):
+    """A loss that the chosen design makes fatal would pass for an old weakness."""
+    down = FaultResult(shares=frozendict({Harm.DOWN: 1.0}))
+    fatal = [ComparedFault(lose_host("c"), {name: down}) for name in fatal_in]
+    scorecard = scorecard_of(build([20, 5], {"a": {}, "b": MORE_HOSTS}, fatal=fatal))
+    assert scorecard.notes[-1].startswith(f"{label}: host c dies")
 
 
 def test_a_tie_names_the_hardware_that_one_design_saves():
