@@ -158,11 +158,14 @@ def build_study(
     _require_unique_names("designs", [design.name for design in loaded])
     _require_unique_names("profiles", [profile.name for profile in loaded_profiles])
     specs = [design.spec for design in loaded]
+    unsupervised: dict[str, list[str]] = {}
     points = tuple(
-        _build_point(design, profile, specs, note)
+        _build_point(design, profile, specs, note, unsupervised)
         for profile in loaded_profiles
         for design in loaded
     )
+    for text, names in unsupervised.items():
+        note(f"in {join_words([*dict.fromkeys(names)])}, {text}")
     _note_unmodelled_faults(points, note)
     life_runs = 1 if request.fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
     return Study(
@@ -247,9 +250,16 @@ def _require_unique_names(kind: str, names: Sequence[str]) -> None:
 
 
 def _build_point(
-    design: Design, profile: Profile, all_designs: Sequence[DesignSpec], note: Note
+    design: Design,
+    profile: Profile,
+    all_designs: Sequence[DesignSpec],
+    note: Note,
+    unsupervised: dict[str, list[str]],
 ) -> StudyPoint:
-    """Build a study point, and build its world once so that errors surface early."""
+    """Build a study point, and build its world once so that errors surface early.
+
+    ``unsupervised`` collects the designs of each note on a program that stays dead.
+    """
     fitted = fit_profile(profile.spec, design.spec, all_designs)
     arguments = list_arguments(design, profile)
     point = StudyPoint(design.name, design.spec, profile.name, fitted, design.written, arguments)
@@ -273,8 +283,9 @@ def _build_point(
     for cause, names in unsupervised_kill_targets(design.spec, fitted, world.processes).items():
         is_on_call = on_call is not None and (operator is None or operator.on_call)
         recovery = "its host boots" + (" or an outage pages an operator" if is_on_call else "")
-        killed = f"in {design.name}, {cause} kills {', '.join(names)}"
-        note(f"{killed}, and {NO_RESTART}: each stays dead until {recovery}")
+        killed = f"{cause} kills {', '.join(names)}"
+        text = f"{killed}, and {NO_RESTART}: each stays dead until {recovery}"
+        unsupervised.setdefault(text, []).append(design.name)
     for system in find_unkilled_stores(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"

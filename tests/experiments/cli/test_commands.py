@@ -365,6 +365,15 @@ def test_unknown_design_error_says_what_was_tried(
     assert main(["show", "./other.json"]) == 0
 
 
+def test_designs_share_the_note_on_a_program_that_stays_dead() -> None:
+    """If this fails, a comparison of four designs ends with the same note four times."""
+    first = sengu.design("deck-mysql", name="first")
+    results = sengu.run([first, first.named("second")], "cloud-2015", years=1, horizon="1d")
+
+    (note,) = (note for note in results.notes if "stays dead" in note)
+    assert note.startswith("in first and second, mysqlfailover-crash kills monitor@admin01")
+
+
 def test_sweep_prints_each_note_once(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a note would be repeated for each point of the sweep."""
     words = ["--profile", "cloud-2015", "--years", "1", "--horizon", "1d", "--workers", "1"]
