@@ -10,6 +10,7 @@ dates.py               dates and durations
 host_records.py        crashes and reboots from `last`, journald and Prometheus
 observation_period.py  the period that the records cover
 causes.py              classifies the free-text cause of an outage
+cause_keywords.py      the keyword rules for that
 fault_effects.py       the number of outages that each fault causes in a design
 outage_thresholds.py   the least downtime that counts as an outage
 yearly_counts.py       corrects the number of outages by simulating whole years, as masters move

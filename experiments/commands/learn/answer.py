@@ -25,7 +25,8 @@ from sengu.experiments.api.arguments import (
 )
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile
-from sengu.experiments.commands.learn.causes import NO_FAULT, add_program_crashes
+from sengu.experiments.commands.learn.cause_keywords import NO_FAULT
+from sengu.experiments.commands.learn.causes import add_program_crashes
 from sengu.experiments.commands.learn.columns import ROLES
 from sengu.experiments.commands.learn.dates import (
     DATE_ORDERS,

@@ -10,10 +10,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from math import sqrt
-from statistics import median
+from statistics import median, mode
 from typing import Final
 
-from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier, quote_examples
+from sengu.experiments.commands.learn.cause_keywords import NO_FAULT
+from sengu.experiments.commands.learn.causes import CauseClassifier, quote_examples, states_cause
 from sengu.experiments.commands.learn.fault_effects import InjectionResult, split_rate
 from sengu.experiments.commands.learn.gamma_poisson import Prior, apportion_unclassified
 from sengu.experiments.commands.learn.observation_period import (
@@ -48,6 +49,9 @@ _FAILED_FAILOVER_FACTOR: Final = 2.0
 
 _MIN_UNNOTICED: Final = 2
 """Heuristic: one harmless fault in the records may have met another fault; this many have not."""
+
+_MAX_NAMED_CAUSES: Final = 10
+"""Heuristic: an error that names more causes is too long to read."""
 
 Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, InjectionResult]]
 YearlyCounter = Callable[[ProfileSpec, OutageThresholds], Mapping[str, CauseCount]]
@@ -96,6 +100,11 @@ class _ClassifiedOutages:
         """The outages that were caused by a fault, in time order."""
         known = (outage for outages in self.known.values() for outage in outages)
         return sorted([*known, *self.unclassified], key=lambda outage: outage.start)
+
+    @property
+    def unrecognised(self) -> list[Outage]:
+        """The unclassified outages that state a cause."""
+        return [outage for outage in self.unclassified if states_cause(outage.what)]
 
     def filter_by_period(self, period: ObservationPeriod) -> _ClassifiedOutages:
         """Return only the outages in an observation period."""
@@ -255,11 +264,21 @@ def _estimate_from_outages(
     summary += filter(
         None, (describe_trend(cause, group, period) for cause, group in recorded.known.items())
     )
+    summary += _describe_causes(recorded)
     summary += _describe_unclassified(recorded, has_design=context.effects is not None)
     if context.effects is None:
         return summary, dict(_estimate_without_design(recorded, causes, context, period))
     lines, estimates = _calibrate_to_design(recorded, causes, context, period)
     return [*summary, *lines], estimates
+
+
+def _describe_causes(recorded: _ClassifiedOutages) -> Iterator[str]:
+    """Yield each cause with its count and its commonest texts, so that the user can check them."""
+    for cause, outages in sorted(recorded.known.items(), key=lambda item: -len(item[1])):
+        number = _format_count(len(outages), "outage")
+        yield f"Read as {cause}: {number} ({_quote_descriptions(outages)})."
+    if recorded.known:
+        yield "To correct a cause, add --cause 'WORDS=CAUSE'."
 
 
 def _describe_unclassified(recorded: _ClassifiedOutages, *, has_design: bool) -> Iterator[str]:
@@ -275,14 +294,33 @@ def _describe_unclassified(recorded: _ClassifiedOutages, *, has_design: bool) ->
             f"{_format_count(count, 'outage')} marked {mark!r}: if users did not notice them, add"
             f" --cause {quote(f'{mark}={NO_FAULT}')}."
         )
-    if recorded.unclassified:
-        examples = _quote_descriptions(recorded.unclassified)
-        causes = "all faults that cause outages" if has_design else "the recorded causes"
-        yield (
-            f"{_format_count(len(recorded.unclassified), 'outage')} without a recognised cause "
-            f"({examples}) {'was' if len(recorded.unclassified) == 1 else 'were'} distributed "
-            f"across {causes}. Use --cause to assign a cause."
+
+    if has_design:
+        yield from _describe_treatment(
+            recorded.unclassified,
+            "without a recognised cause",
+            "distributed across all faults that cause outages",
         )
+        return
+
+    blank = [outage for outage in recorded.unclassified if not states_cause(outage.what)]
+    yield from _describe_treatment(
+        blank, "without a stated cause", "distributed across the recorded causes"
+    )
+    yield from _describe_treatment(
+        recorded.unrecognised, "without a recognised cause", "left out, so the rates may be too low"
+    )
+
+
+def _describe_treatment(outages: Sequence[Outage], kind: str, treatment: str) -> Iterator[str]:
+    """Yield a note on what was done with unclassified outages, if there are any."""
+    if not outages:
+        return
+
+    subject = f"{_format_count(len(outages), 'outage')} {kind} ({_quote_descriptions(outages)})"
+    verb = "was" if len(outages) == 1 else "were"
+    advice = " Use --cause to assign a cause." if any(outage.what for outage in outages) else ""
+    yield f"{subject} {verb} {treatment}.{advice}"
 
 
 def _quote_descriptions(outages: Sequence[Outage]) -> str:
@@ -463,10 +501,45 @@ def _estimate_without_design(
 ) -> Iterator[tuple[str, FaultSpec]]:
     """Estimate fault rates without a design: each fault is assumed to cause an outage.
 
-    Outages without a known cause are distributed over the recorded causes, in proportion.
+    Outages that state no cause are distributed over the recorded causes, in proportion. Those
+    with an unrecognised cause are left out: they are probably of another kind.
     """
+    _require_known_causes(recorded)
     known = sum(map(len, recorded.known.values()))
-    if recorded.unclassified and not known:
+    blank = len(recorded.unclassified) - len(recorded.unrecognised)
+
+    for cause, outages in recorded.known.items():
+        fault = causes.faults[cause]
+        targets = _count_targets(fault, outages, context)
+        description = f"of {targets} {fault.on if isinstance(fault.on, str) else 'targets'}"
+        exposure = Exposure(period.years, targets, description)
+        if fault.together:
+            exposure = exposure._replace(description="of all targets together")
+        elif fault.on == "site-paths":
+            exposure = _count_link_faults(fault, exposure)
+        lasts = estimate_duration(fault, outages, None)
+        attributed = blank * len(outages) / known
+        yield cause, estimate_observed(fault, len(outages), exposure, lasts, attributed)
+
+
+def _require_known_causes(recorded: _ClassifiedOutages) -> None:
+    """Raise SpecError if too few causes are recognised to count the faults."""
+    unrecognised = recorded.unrecognised
+    recognised = len(recorded.excluded) + sum(map(len, recorded.known.values()))
+    if len(unrecognised) > recognised:
+        texts = [outage.what for outage in unrecognised]
+        commonest = quote(f"{mode(texts)}=CAUSE")
+        raise SpecError(
+            unrecognised[0].place,
+            0,
+            0,
+            f"{len(texts)} of {len(texts) + recognised} stated causes are not recognised "
+            f"({quote_examples(texts, _MAX_NAMED_CAUSES)}); map each with --cause {commonest}, "
+            f"where CAUSE is a fault such as zone-cut or host-crash, or {NO_FAULT} to exclude it. "
+            "Or add --design my-design.yaml if users noticed every recorded outage",
+        )
+
+    if recorded.unclassified and not recorded.known:
         raise SpecError(
             recorded.unclassified[0].place,
             0,
@@ -475,17 +548,6 @@ def _estimate_without_design(
             "write one such as 'host crash' in a column named cause, "
             "or add --design my-design.yaml if users noticed every recorded outage",
         )
-
-    for cause, outages in recorded.known.items():
-        fault = causes.faults[cause]
-        targets = _count_targets(fault, outages, context)
-        description = f"of {targets} {fault.on if isinstance(fault.on, str) else 'targets'}"
-        exposure = Exposure(period.years, targets, description)
-        if fault.on == "site-paths":
-            exposure = _count_link_faults(fault, exposure)
-        lasts = estimate_duration(fault, outages, None)
-        attributed = len(recorded.unclassified) * len(outages) / known
-        yield cause, estimate_observed(fault, len(outages), exposure, lasts, attributed)
 
 
 def _count_link_faults(fault: FaultSpec, links: Exposure) -> Exposure:
@@ -502,6 +564,8 @@ def _count_link_faults(fault: FaultSpec, links: Exposure) -> Exposure:
 
 
 def _count_targets(fault: FaultSpec, outages: Sequence[Outage], context: LearningContext) -> int:
+    if fault.together:
+        return 1
     if not isinstance(fault.on, str):
         return len(fault.on)
     sites = context.counts.get("sites", 0)

@@ -82,6 +82,7 @@ def estimate_observed(
     )
     changes: dict[str, object] = {
         "every": counted,
+        "at_boot": None,
         "source": f"your records: {_describe_evidence(outages, exposure)}",
     }
     if lasts is not None:

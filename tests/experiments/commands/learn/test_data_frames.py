@@ -119,9 +119,10 @@ def test_a_count_distributes_the_rows_without_a_known_cause() -> None:
     learned = sengu.learn(log.assign(cause=causes), **known)
     faults = learned.spec.faults.values()
     recorded = [fault.every.events for fault in faults if fault.source.startswith("your")]
-    assert sorted(recorded) == [2, 6]
+    assert sorted(recorded) == [1.8, 5.2]  # three blanks, in the ratio 1 to 3
     assert len(learned.unclassified) == 4
-    assert "4 outages without a recognised cause" in learned.spec.description
+    assert "3 outages without a stated cause" in learned.spec.description
+    assert "1 outage without a recognised cause ('ticket 7') was left" in learned.spec.description
 
     with pytest.raises(sengu.SpecError, match="no outage has a known cause"):
         sengu.learn(log, **known)

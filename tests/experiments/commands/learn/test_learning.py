@@ -10,7 +10,8 @@ import numpy as np
 import pytest
 
 import sengu
-from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier
+from sengu.experiments.commands.learn.cause_keywords import NO_FAULT
+from sengu.experiments.commands.learn.causes import CauseClassifier
 from sengu.experiments.commands.learn.fault_effects import (
     InjectionResult,
     TrialSettings,
