@@ -48,13 +48,16 @@ _WHOLE_SITE: Final = rf"(?<!\bin )(?<!\bat )(?<!\bto )(?<!\bfor ){_SITE}"
 
 _HOST: Final = _any(r"(?:host|server|machine|node|vm|instance|hypervisor|blade)(?:s|\d+)?|box|ec2")
 _HOST_NAME: Final = _any(
-    r"(?:db|pg|sql|mysql|redis|cache|kv|etcd|web|app|api|lb|proxy|srv|worker|esxi?) ?\d+"
+    r"(?:db|pg|sql|mysql|redis|cache|kv|etcd|web|app|api|lb|proxy|srv|worker|esxi?) ?\d+",
+    r"(?:db|pg|sql|mysql|redis|cache|kv|web|lb) [a-f](?= (?:lost|is|was|went)\b)",
 )
 _MACHINE: Final = f"(?:{_HOST}|{_HOST_NAME})"
+_ALL_HOSTS: Final = _near(_any("all|every"), _HOST, 1)
 
 _CRASH: Final = _any(
     r"crash\w*|killed|died|dies|oom\w*|out of memory|segfault\w*|segmentation fault|panic\w*",
-    r"sig(?:segv|abrt|kill)|signal (?:6|9|11)|core ?dump\w*|dumped core|exited|abort\w*|assert\w*",
+    r"(?:sig)?(?:segv|abrt)|sigkill|sig(?:nal)? ?(?:6|9|11)",
+    r"core ?dump\w*|dumped core|exited|abort\w*|assert\w*",
 )
 _DOWN: Final = _any(_CRASH, r"down|dead|restart\w*|fell over|not running|stopped")
 _LOST: Final = _any(
@@ -73,6 +76,7 @@ _WAN: Final = _any(
     r"wan|vpns?|openvpn|wireguard|ipsec|ike\w*|tunnels?|mpls|bgp|peering|transit|backbone|backhaul",
     r"interconnects?|dci|direct ?connect|express ?route|cross ?connect|dwdm|wavelength|leased line",
     r"fib(?:er|re)s?(?! channel)|(?:sub(?:sea|marine)|undersea) cable|backhoe|excavator|digger",
+    r"gre|wg\d|vpls|evpn|metro e(?:thernet)?|x connect|(?<!heat )wave",
     r"isp|carrier|telco|(?:border|edge) routers?|internet (?:line|link|connection|access|uplink)",
 )
 _CARRIER: Final = _any("isp|carrier|telco|provider")
@@ -80,16 +84,17 @@ _LINK: Final = _any(r"(?:up)?links?")
 _LINE: Final = _any(_LINK, r"(?<!command )lines?|circuits?(?! breaker)|cables?|^paths?")
 _NIC: Final = _any(
     r"nics?|(?:eth|en[a-z]|bond)\d\w*|bond(?:ing)?|ena|switch ?port|patch (?:cable|cord|lead)",
+    r"e1000e?|igb|ixgbe|i40e|mlx\d\w*|bnx\w+|tg3|[rt]x (?:hang|timeout)|dhcp lease",
     r"(?:network|ethernet) (?:card|interface|adapter|cable|driver|port)",
 )
 _SWITCH: Final = _any(
-    r"(?<!transfer )switch(?:es)?(?! over)|core routers?|tor|top of rack|spine|fabric|lan|vlans?",
+    r"(?<!transfer )switch(?:es)?(?! over)|core routers?|tor|top of rack|spines?|fabric|lan|vlans?",
     r"spanning tree|stp|broadcast storm",
 )
 _NETWORK: Final = _any(
     _SWITCH,
-    r"network\w*|connectivity|unreachable|not reachable|isolat\w+|cut off|packets?|routing|routes?",
-    r"routers?|firewall|iptables|security group|arp|dhcp",
+    r"network\w*|connectivity|unreachable|not reachable|isolat\w+|cut off|packets?|pkts?",
+    r"routing|routes?|routers?|firewall|iptables|security group|arp|dhcp",
 )
 _TRAFFIC: Final = _any(_NETWORK, _LINE, r"connections?|traffic|paths?|comms|communication|contact")
 _BETWEEN: Final = _any(
@@ -105,12 +110,13 @@ _SEPARATED: Final = _any("cut(?: off)?|isolat(?:ed|ing)|islanded|disconnected|lo
 _STILL_RUNNING: Final = _near(_any("hosts|servers|nodes|vms"), _any("running|up|fine|healthy"))
 _FACILITY: Final = _any(
     r"power|blackout|brownout|ups|pdus?|generators?|mains|utility|electric\w+|transformer",
+    r"(?:[ab]|both) feeds?",
     r"substation|transfer switch|breakers? trip\w*|tripped breaker|cooling|hvac|crac|chillers?",
     r"air ?con\w*|fire|flood\w*|water leak|lightning|earthquake|hurricane|typhoon",
 )
 _HARDWARE: Final = _any(
     r"kernel (?:panic|oops|crash|bug)\w*|hardware|hw|psus?|power suppl\w+|(?:mother|main)board",
-    r"dimm|ecc|mce|machine check|(?:bad|faulty) (?:ram|memory|cpu)|reboot\w*|bsod|psod",
+    r"mobo|dimm|ecc|mce|machine check|(?:bad|faulty) (?:ram|memory|cpu)|reboot\w*|bsod|psod",
     r"power(?:ed)? cycl\w+|powered off|hard reset|preempt\w+|status checks?",
 )
 _DISK: Final = _any(
@@ -119,7 +125,7 @@ _DISK: Final = _any(
 _STALL: Final = _any(r"stall\w*|slow\w*|latency|spik\w+|iowait|hiccup|throttl\w+|saturat\w+")
 _PAUSE: Final = _any(
     r"paus\w*|fr[oe]ez\w*|froze\w*|hung|hangs?|stun\w*|gc|garbage collect\w+|stop the world",
-    r"cpu steal|steal time|(?:soft )?lockup|locked up|suspended|swapping|swap storm",
+    r"steal|noisy neighbou?r|(?:soft )?lockup|locked up|suspended|swapping|swap storm",
 )
 _MIGRATION: Final = _any(r"live migrat\w+|vmotion\w*|(?:vm|host|instance) migrat\w+")
 
@@ -128,7 +134,7 @@ _CHANGE: Final = _any(
     _PLANNED,
     r"maintenance|deploy\w*|releases?|roll ?outs?|roll(?:ed)? ?back|upgrades?|patching|hotfix",
     r"cert(?:ificate)?s?|expir\w+|misconfig\w*|config\w*|feature flag|typo",
-    r"(?:human|operator) error|by mistake|drop table",
+    r"(?:human|operator) error|by mistake|forgot\w*|drop table|without where",
     r"fat finger\w*|(?:schema|db|database|bad) migration|ddos|attack|third party|load test",
     r"disks? (?:is |was )?(?:full|filled)|full disk|no space|out of (?:disk|space)",
 )
@@ -147,9 +153,10 @@ _PROCESSES: Final = {
         r"mysqld?|mariadbd?|postmaster|postgres\w*|pg|redis|valkey|keydb|galera|innodb",
         r"databases?|db\d*|primary|master",
     ),
-    "script-crash": _any("scripts?"),
+    "script-crash": _any("scripts?|sh"),
 }
-_APPLICATION: Final = _any(r"apps?|applications?|api|backend|workers?|jvm|tomcat|gunicorn|puma")
+_APPLICATION_SERVER: Final = _any("tomcat|gunicorn|uwsgi|unicorn|puma|php fpm")
+_APPLICATION: Final = _any(_APPLICATION_SERVER, r"apps?|applications?|api|backend|workers?|jvm")
 
 _PRODUCT_NAME: Final = re.compile(r"\b(redis|valkey|keydb)-server|\b(mysql)[- ](?=router)")
 """A name with a word that otherwise means a host or a network device. That word is removed or
@@ -159,6 +166,7 @@ joined.
 _DENIAL: Final = re.compile(
     rf"\bno (?:{_FACILITY}|hardware|network) (?:loss|outage|failure|issue|problem)s?"
     rf"|\bnot(?: an?| the)? (?:{_FACILITY}|hardware|network|{_WAN})"
+    r"|\b(?:no|without|w o)(?: a)? (?:reboot|restart|crash)\b"
     rf"|(?:{_FACILITY}|network|{_WAN}|{_LINK}|{_NIC}|{_DISK}) (?:(?:was|were|is|are) )?"
     r"(?:fine|ok|healthy|unaffected|stayed (?:up|on)|still (?:up|on))\b"
 )
@@ -191,21 +199,24 @@ _LINK_RULES: Final = (
 
 _RULES: Final = (
     *_LINK_RULES,
-    _Rule("migration-stall", (_MIGRATION, _DISK)),
+    _Rule("migration-stall", (_MIGRATION, _any(_DISK, r"stuck|stall\w*"))),
     _Rule("live-migration", (_MIGRATION,)),
+    _Rule("disk-stall", (_DISK, _any(r"brief\w*|spikes?|seconds"))),
     _Rule("volume-outage", (_DISK, _any(_PAUSE, "stuck"))),
     _Rule("disk-stall", (_DISK, _STALL), unless=_any("outage|unavailable|detached", _SOFTWARE)),
     _Rule("pause", (_PAUSE,), unless=_any(_HARDWARE, _SWITCH, r"deploy\w*|quer(?:y|ies)")),
     _Rule(NO_FAULT, (_CHANGE,), unless=_any(_FACILITY, r"kernel panic\w*")),
     # Sites
-    _Rule("zone-network", (_near(_SWITCH, _any(_LOST, _HARDWARE)),)),
+    _Rule("zone-network", (_near(_SWITCH, _any(_LOST, _HARDWARE, _PAUSE), 3),)),
     _Rule(None, (_any("routers?|firewall|gateway"),), unless=_any(_MACHINE, _SWITCH, "api")),
     _Rule("host-crash", (_any(r"psus?|power (?:suppl\w+|cycl\w+|cord|cable)"),), unless=_SITE),
     _Rule("zone-outage", (_FACILITY, _SITE), unless=_near(_MACHINE, "lost power", 1)),
     _Rule("zone-outage", (_FACILITY,), unless=_MACHINE),
+    _Rule("zone-outage", (_FACILITY, _ALL_HOSTS)),
+    _Rule("zone-network", (_NETWORK, _ALL_HOSTS)),
     _Rule("cut-off", (_near(_any(r"host|server|node|vm|instance", _HOST_NAME), _NETWORK, 4),)),
     _Rule("zone-network", (_SITE, _NETWORK)),
-    _Rule("zone-outage", (_any(r"(?:all|every)(?: \w+)? " + _HOST), _SITE, _LOST)),
+    _Rule("zone-outage", (_ALL_HOSTS, _SITE, _LOST)),
     # Hosts
     _Rule("cut-off", (_any(_MACHINE, "primary|master|replica"), _NETWORK), _any(_CRASH, _HARDWARE)),
     _Rule("zone-network", (_SWITCH,)),
@@ -217,6 +228,7 @@ _RULES: Final = (
     _Rule("volume-outage", (_DISK,)),
     _Rule("pause", (_near(_MACHINE, "unresponsive"),)),
     # Processes: first the one that stands next to the crash, since others may have reacted to it.
+    _Rule("application-crash", (_near(_APPLICATION_SERVER, _CRASH),)),
     *(_Rule(cause, (_near(name, _CRASH, 1),)) for cause, name in _PROCESSES.items()),
     *(_Rule(cause, (_near(_CRASH, name, 2),)) for cause, name in _PROCESSES.items()),
     *(_Rule(cause, (name, _DOWN), unless=_SITE) for cause, name in _PROCESSES.items()),

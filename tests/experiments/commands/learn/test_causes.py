@@ -25,11 +25,13 @@ TEXTS = {
         firewall change blocked traffic between the DCs | link to dc2 down, db3 unreachable
         FRA-AMS link went away | cable cut near site west | site west lost connectivity
         site west lost, but its hosts kept running | east and west lost each other
+        GRE keepalives lost | wg1 down | metro ethernet bouncing | 30% pkt loss fra <-> ams
         VPN certificate expired | zone cut east | netsplit | region unreachable from the others
     """,
     "zone-network": """
         zone unreachable | core switch died | ToR switch rebooted | network outage in AZ b
-        spanning tree loop in dc1 | switch lost power | rack uplink down
+        spanning tree loop in dc1 | switch lost power | rack uplink down | spine hung
+        network failure, all VMs unreachable
     """,
     "zone-outage": """
         zone lost | site west down | us-east-1a outage | lost the whole AZ | UPS failed | DC fire
@@ -40,6 +42,7 @@ TEXTS = {
         cut-off | NIC flap | db1 NIC link down | eth0 link flapping on web02 | link down on host a
         host unreachable | db2 lost its network | bad switch port | host db1 in zone b unreachable
         NIC failed on a server in site west | network cable unplugged | db1 cut off in site west
+        i40e tx timeout | redis-c lost its network
     """,
     "host-crash": """
         host crash in zone b | server in DC2 died | PSU failure | web02 down | db1 lost power
@@ -50,11 +53,13 @@ TEXTS = {
         redis down in zone b | postgres OOM killed, Patroni failed over | mysqld_safe died
         redis crashed and sentinel restarted it | segfault in postgres, a known bug | redis-crash
     """,
-    "etcd-crash": "etcd OOM on node 2 | etcd in dc1 crashed",
+    "etcd-crash": "etcd OOM on node 2 | etcd in dc1 crashed | etcd signal 6",
     "mysql-router-crash": "MySQL Router crashed | mysql-router on host a died",
-    "application-crash": "app crashed | JVM out of memory",
+    "application-crash": "app crashed | JVM out of memory | puma master killed",
     "script-crash": "failover script died",
-    "pause": "long GC pause | VM froze in zone b | snapshot stun | VM unresponsive for 30 s",
+    "pause": """
+        long GC pause | VM froze in zone b | snapshot stun | VM unresponsive | hung, no reboot
+    """,
     "live-migration": "live migration | vMotion paused the VM",
     "migration-stall": "disk stalled during a live migration",
     "disk-stall": "slow fsync | I/O latency spike on db1",
