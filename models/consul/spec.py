@@ -30,7 +30,10 @@ from sengu.sim.clock import from_seconds
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-RELEASES: Final = Releases("Consul", {}, oldest="0.5.2", newest="1.22.7")
+DEFAULT_VERSION: Final = "1.22.7"
+"""The newest release that the model was compared with."""
+
+RELEASES: Final = Releases("Consul", {}, oldest="0.5.2", newest=DEFAULT_VERSION)
 
 # Version boundaries, from the tags of hashicorp/consul. 0.7.0 introduced ``raft_multiplier``, stale
 # DNS reads, the 7 s hold of RPCs, script timeouts, Lifeguard and ``leave_on_terminate`` on clients.
@@ -336,7 +339,7 @@ class ConsulSpec(StrictModel):
 
     kind: ClassVar[str] = "consul"
     short_form: ClassVar[tuple[str, ...] | None] = ("servers",)
-    version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = "1.19.2"
+    version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = DEFAULT_VERSION
     """The Consul version, which determines the defaults and all timers that are not configurable.
     Versions before 0.7 behave like `0.5.2`, the version of the talk, and later ones like `1.19.2`.
     Since 1.20.2, a server that returns from a partition does not depose the leader.

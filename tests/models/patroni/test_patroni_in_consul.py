@@ -2,6 +2,7 @@
 
 import pytest
 
+import sengu
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.catalogue import load_design
 from sengu.models.assembly.design.design import DesignSpec
@@ -94,3 +95,19 @@ def test_a_patroni_that_is_stopped_hands_over(store: tuple[str, ...]) -> None:
     result = PatroniTrial("down patroni@a at 0s", also=store)
     assert result.at("released-lock", "patroni@a") < 3.0
     assert result.at("acquired-lock") < 4.0
+
+
+@pytest.mark.parametrize(("version", "has_outage"), [({}, False), ({"version": "1.19.2"}, True)])
+def test_a_consul_without_a_version_is_current(version: dict[str, str], has_outage: bool) -> None:
+    """If this fails, a returning server would depose Consul's leader, and stop PostgreSQL."""
+    design = sengu.design(
+        {
+            "hosts": ["db1", "db2", "c1", "c2", "c3", "w"],
+            "postgresql": {"pg": {"primary": "db1", "replicas": ["db2"]}},
+            "patroni": {"pg": {}},
+            "applications": {"web": ["w"]},
+            "consul": {"servers": ["c1", "c2", "c3"], **version},
+        }
+    )
+    trial = sengu.inject(design, "isolate c3 at 60s for 60s", seed=7).milestones.iloc[0]
+    assert (trial["total_downtime_s"] > 0) == has_outage

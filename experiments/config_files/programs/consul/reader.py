@@ -44,7 +44,7 @@ from sengu.experiments.config_files.programs.consul.services import (
 from sengu.experiments.spec.errors import Mark, SpecError
 from sengu.models.base.spec.sourced import ASSUMED, Sourced, as_name
 from sengu.sim.clock import format_duration
-lazy from sengu.models.consul.spec import CheckSpec
+lazy from sengu.models.consul.spec import DEFAULT_VERSION, CheckSpec
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -86,8 +86,7 @@ def _add(draft: Draft) -> None:
     _leave_out_failing_agents(draft)
 
     servers = draft.groups["consul", ""].listed
-    needs_pre_vote = bool(_find_lines(configs, "raft_prevote_disabled"))
-    version = draft.version_option("consul", "1.20.2" if needs_pre_vote else "1.19.2")
+    version = draft.version_option("consul", DEFAULT_VERSION)
     block: dict[str, Any] = {**version, "servers": servers}
     block |= _draft_agent_options(draft, group_by_agent(configs), block["version"])
 
