@@ -52,7 +52,8 @@ class Checked(Findings, Answer):
         deployment: the configuration files.
         designs: the description and the findings of each design or profile.
         strict: whether notices, and warnings in designs, also affect the exit code.
-        directories: the directory arguments, which the suggested command repeats.
+        directories: the directory arguments and the files beside them, which the suggested
+            command repeats.
         paths: how each application of the designs finds each of its dependencies.
     """
 
@@ -163,7 +164,8 @@ def check_files(
     deployment = file_set.deployment(sites, versions, clients, places)
     config_findings = check_configs(deployment.configs, sites, versions, ignore, places)
     validate_placements(deployment)
-    directories = files if all(Path(config).is_dir() for config in files) else ()
+    are_configs = not any(file in file_set.designs or "://" in file for file in files)
+    directories = files if are_configs and any(Path(file).is_dir() for file in files) else ()
     answer = Checked(
         config_findings,
         deployment,

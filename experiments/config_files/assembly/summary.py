@@ -46,8 +46,8 @@ class DeploymentSummary:
 
     Attributes:
         programs: each group with the name of its program; data stores first.
-        uncertain: guesses that make the reading inconclusive: the kind of data store, the number of
-            its servers, settings that differ or could not be evaluated, and decisive guesses.
+        uncertain: guesses that make the reading inconclusive: first the decisive ones, then the
+            kind of data store, the number of its servers, and settings that differ or are unknown.
         guesses: all other guesses.
     """
 
@@ -62,13 +62,13 @@ class DeploymentSummary:
 
         major_gaps = describe_gaps(gap for gap in draft.gaps if not gap.is_minor)
         minor_gaps = describe_gaps(gap for gap in draft.gaps if gap.is_minor)
-        uncertain = major_gaps + draft.uncertain
+        decisive = [guess + DECISIVE for guess in draft.decisive]
+        uncertain = decisive + major_gaps + draft.uncertain
         guesses = draft.guesses + minor_gaps
 
         self._add_host_guesses(uncertain, guesses)
         self._add_instance_guesses(uncertain, guesses)
         uncertain.extend(self._list_store_guesses())
-        uncertain.extend(guess + DECISIVE for guess in draft.decisive)
         self._add_program_guesses(uncertain, guesses)
         guesses.extend(self._list_minor_guesses())
 

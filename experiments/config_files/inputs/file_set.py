@@ -169,7 +169,7 @@ def read_files(inputs: Iterable[str | Path]) -> FileSet:
     arguments = ["/dev/stdin" if argument == "-" else argument for argument in map(str, inputs)]
     with collect_gaps() as log, allow_streams(arguments):
         file_set = FileSet()
-        _read_listed_files(file_set, _list_files(file_set, arguments))
+        _read_listed_files(file_set, _list_files(file_set, arguments), arguments)
 
     file_set.errors[:0] = log.refusals
     file_set.gaps = [*log.gaps, *_report_outside_files(file_set.configs, arguments)]
@@ -221,7 +221,14 @@ def _list_files(file_set: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
                 file_set.skipped.append(ForeignFileError(argument, 0, 0, _NO_SETTINGS))
             listed |= dict.fromkeys(selected, True)
             file_set.paths += (os.path.relpath(file, argument) for file in selected)
-    return listed
+
+    # A named file may also be in a directory, once with an absolute path and once without.
+    found = {os.path.abspath(file): Path(file) for file in listed if listed[file]}
+    return {
+        file: in_directory
+        for file, in_directory in listed.items()
+        if in_directory or found.get(os.path.abspath(file), Path(file)) == Path(file)
+    }
 
 
 def _file_sort_key(file: str) -> tuple[bool, tuple[str, ...]]:
@@ -236,7 +243,9 @@ def _file_sort_key(file: str) -> tuple[bool, tuple[str, ...]]:
     return not is_url, parts
 
 
-def _read_listed_files(file_set: FileSet, listed: dict[str, bool]) -> None:
+def _read_listed_files(
+    file_set: FileSet, listed: dict[str, bool], arguments: Sequence[str]
+) -> None:
     compose = find_compose_projects(listed)
 
     # The order of the arguments matters only for merging Compose files, and for lists of names.
@@ -246,7 +255,7 @@ def _read_listed_files(file_set: FileSet, listed: dict[str, bool]) -> None:
 
     # Kustomize, Ansible and Compose each combine several files.
     overlays = read_overlays(list(listed))
-    roles = read_project(list(listed), parse_configs)
+    roles = read_project(list(listed), parse_configs, arguments)
     file_set.configs += roles.configs
     is_merged = bool(compose.merged or compose.skipped)
     file_set.code = _list_code(listed, roles.used, is_compose_merged=is_merged)

@@ -29,6 +29,10 @@ _GROUP: Final = re.compile(r"\[([\w.-]+)(?::(vars|children))?\]")
 _HOST: Final = re.compile(r"[\w.:\[\]-]+(?:\s+\w+ ?=.*)?")
 """A line such as ``db[1:3] port=3306``."""
 
+_GROUP_KEYS: Final = ("hosts", "children", "vars")
+_GROUP_KEY: Final = re.compile(rf"\b(?:{'|'.join(_GROUP_KEYS)})[\"']? *:")
+"""A file without such a key need not be parsed."""
+
 _SUBSCRIPT: Final = re.compile(r"(?P<first>-?\d{1,9}|)(?P<colon>:?)(?P<last>\d{0,9})")
 _TWO_HOST_GROUP: Final = re.compile("slave|replica|standby|proxy|lb|balanc|keepal")
 _HOST_NAME: Final = re.compile(r"(?:\d|[-_][a-c]|master|primary|leader)$|\.", re.IGNORECASE)
@@ -204,8 +208,8 @@ def read_hosts(
             _add_vagrant_machines(inventory, text)
         elif is_resolved(text):
             _add_json_listing(inventory, text)
-        elif re.search(r"(?m)^\s+\"?(?:hosts|children)\"?:", text):
-            _add_yaml(inventory, text)
+        elif groups := load_yaml_groups(text, file):
+            _add_yaml(inventory, groups, text)
         else:
             _add_ini(inventory, text, terraform)
     except ValueError, RecursionError:
@@ -245,14 +249,31 @@ def _add_json_listing(inventory: AnsibleInventory, text: str) -> None:
             inventory.add(group, host, as_mapping(variables.get(host)))
 
 
-def _add_yaml(inventory: AnsibleInventory, text: str) -> None:
+def load_yaml_groups(text: str, file: str) -> Variables:
+    """Return the groups of a YAML inventory; empty if the text has another structure.
+
+    Ansible skips a stray entry with a warning, so half of the entries must be groups.
+    """
+    if not _GROUP_KEY.search(text):
+        return {}
+
+    entries = as_mapping(load_yaml(text, file))
+    contents = [content for content in entries.values() if content is not None]
+    groups = [content for content in contents if _is_group(content)]
+    return entries if groups and 2 * len(groups) >= len(contents) else {}
+
+
+def _is_group(content: object) -> bool:
+    return isinstance(content, dict) and not content.keys().isdisjoint(_GROUP_KEYS)
+
+
+def _add_yaml(inventory: AnsibleInventory, groups: Variables, text: str) -> None:
     """Read a YAML inventory. A host's position is the first line that has it as a key."""
     line_numbers: dict[str, int] = {}
     for number, line in enumerate(text.split("\n"), 1):
         key = line.strip().partition(":")[0]
         line_numbers.setdefault(key, number)
 
-    groups = as_mapping(load_yaml(text, inventory.file))
     for group, content in groups.items():
         _add_group(inventory, str(group), as_mapping(content), line_numbers)
 

@@ -8,7 +8,7 @@ Sources: Ansible's "Ansible playbooks", "Roles", "Loops" and "Controlling where 
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -37,11 +37,14 @@ from sengu.experiments.config_files.assembly.ansible.sources import (
 )
 from sengu.experiments.config_files.assembly.ansible.task_gaps import (
     edits_settings,
+    find_early_end,
     find_unknown_arguments,
     find_unknown_in_play,
     find_unknown_keywords,
     find_unknown_module,
+    find_unknown_play_keywords,
     find_unknown_supervisor,
+    may_touch_program,
 )
 from sengu.experiments.config_files.assembly.ansible.variables import Frame, InventoryState
 from sengu.experiments.config_files.assembly.processes import CONFIG_NAME
@@ -95,6 +98,7 @@ class PlaybookRun(InventoryState):
         self.undefined_conditions: set[str] = set()
         self.gaps: list[Gap] = []
         self.unknown_loops: list[Gap] = []
+        self._play_gaps: list[Gap] = []  # they matter only if a later task touches a program
 
         for file, plays in playbooks.items():
             self._top_playbook = file
@@ -120,8 +124,7 @@ class PlaybookRun(InventoryState):
         return exceeds_work_limit or bool(self.renderer.oversized_template)
 
     def _record_skipped(self, subject: str, file: str, located: object) -> None:
-        mark = Mark(file, getattr(located, "line", 1), 1)
-        self.gaps.append(unevaluated_gap(subject, mark, REMEDY))
+        self.gaps.append(_make_gap(subject, file, located))
 
     def _run_playbook(self, file: str, plays: object, depth: int = 0) -> None:
         if depth >= _MAX_DEPTH:
@@ -147,6 +150,8 @@ class PlaybookRun(InventoryState):
     def _run_play(self, play: Variables, frame: Frame) -> None:
         for subject in find_unknown_in_play(play):
             self._record_skipped(subject, frame.file, play)
+        keywords = find_unknown_play_keywords(play)
+        self._play_gaps = [_make_gap(keyword, frame.file, play) for keyword in keywords]
 
         variables = dict(frame.variables)
         for part in as_list(play.get("vars")):
@@ -191,7 +196,7 @@ class PlaybookRun(InventoryState):
 
             frame.variables.update(self.sources.load_variables(file))
             if not file and not re.search("secret|vault|pass", str(names)):
-                self._record_skipped("a missing file in vars_files", frame.file, play)
+                self._play_gaps.append(_make_gap("a missing file in vars_files", frame.file, play))
 
     def _run_tasks(self, tasks: object, hosts: list[str], frame: Frame) -> None:
         if not hosts or frame.depth >= _MAX_DEPTH:
@@ -203,12 +208,17 @@ class PlaybookRun(InventoryState):
 
             self.renderer.work += len(hosts)
             key = next((word for word in task if str(word).rpartition(".")[2] in _ACTIONS), "")
+            if key and COMPONENT_NAME.search(str(task[key])):  # even if its condition is false
+                self.gaps += self._play_gaps
+
             if key:
-                if key != "include":
-                    for keyword in find_unknown_keywords(task, key):
-                        self._record_skipped(keyword, frame.file, task)
+                keywords = find_unknown_keywords(task, key) if key != "include" else []
+                gaps = (_make_gap(keyword, frame.file, task) for keyword in keywords)
+                inner = frame._replace(keyword_gaps=(*frame.keyword_gaps, *gaps))
                 targets = hosts[:1] if is_true(task.get("run_once")) else hosts
-                self._run_task(task, key, targets, frame)
+                self._run_task(task, key, targets, inner)
+            elif action := find_early_end(task):
+                self._play_gaps.append(_make_gap(f"the module {action}", frame.file, task))
             elif module := find_unknown_module(task):
                 self._record_skipped(f"the module {module}", frame.file, task)
 
@@ -271,14 +281,18 @@ class PlaybookRun(InventoryState):
             if argument := find_unknown_supervisor(module, arguments):
                 self._record_skipped(f"{argument} of {module}", frame.file, task)
 
+            skipped = [*self._play_gaps, *frame.keyword_gaps]
+            if may_touch_program(module, arguments):
+                self.gaps += skipped
+
             if module in SERVICE_MODULES and inner.gap:
                 continue  # a unit is taken to be enabled, unless a task certainly disables it
             if inner.loop_gap and is_placeholder(call.text("src")):
                 self.unknown_loops.append(inner.loop_gap)
             elif module in MODULES:
-                self._apply(call, inner.gap)
+                self._apply(call, inner.gap, skipped)
             else:
-                self._set_variables(call, task, inner.gap)
+                self._set_variables(call, task, inner.gap or next(iter(skipped), None))
 
     def _run_nested(self, task: Variables, key: str, hosts: list[str], frame: Frame) -> None:
         """Run a block, a role or a task file. Hosts that include the same one run it together."""
@@ -310,8 +324,11 @@ class PlaybookRun(InventoryState):
             else:
                 self._run_include(arguments, members, inner)
 
-    def _apply(self, call: ModuleCall, gap: Gap | None) -> None:
-        """Evaluate a module, and attach gaps to the lines whose change is uncertain."""
+    def _apply(self, call: ModuleCall, gap: Gap | None, skipped: Sequence[Gap]) -> None:
+        """Evaluate a module, and attach gaps to the lines whose change is uncertain.
+
+        ``skipped`` are the unevaluated keywords around it, which matter if its files are read.
+        """
         written = call.host.shell.files.written
         value_gaps = list(self.renderer.gaps)
         previous = dict(written)
@@ -328,6 +345,9 @@ class PlaybookRun(InventoryState):
                 subject = f"{argument} of {call.module}"
                 argument_gap = unevaluated_gap(subject, call.mark, REMEDY, hides_lines=True)
                 written[path] = taint_lines(written[path], argument_gap)
+
+            if skipped:
+                written[path] = taint_lines(written[path], replace(skipped[0], hides_lines=True))
 
             for value_gap in value_gaps[:5]:
                 if not value_gap.value or value_gap.value not in path:
@@ -479,6 +499,11 @@ class PlaybookRun(InventoryState):
         file = self.sources.find(start, [role / "tasks"])
         tasks = self.sources.load(file, _RELEVANT_MODULE)
         self._run_tasks(tasks, hosts, frame._replace(file=file))
+
+
+def _make_gap(subject: str, file: str, located: object) -> Gap:
+    """Return the gap for an unevaluated part of a play or task."""
+    return unevaluated_gap(subject, Mark(file, getattr(located, "line", 1), 1), REMEDY)
 
 
 def _evaluate_when(task: Variables, scope: Scope) -> bool | None:

@@ -6,7 +6,7 @@ each template is installed on the groups that are named after its program.
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
@@ -14,6 +14,7 @@ from typing import Final
 from sengu.experiments.config_files.assembly.ansible.hosts import (
     AnsibleInventory,
     is_resolved,
+    load_yaml_groups,
     read_hosts,
     split_pattern,
 )
@@ -74,12 +75,13 @@ class Project:
     skipped: dict[str, str] = field(default_factory=dict)
 
 
-def read_project(files: Sequence[str], parse: Parser) -> Project:
+def read_project(files: Sequence[str], parse: Parser, arguments: Collection[str] = ()) -> Project:
     """Read the deployment that the playbooks set up.
 
+    An inventory among the command line's ``arguments`` outranks the others.
     The result has no configurations if the playbooks install no known data store.
     """
-    sources = Sources(files)
+    sources = Sources(files, arguments)
     playbooks = _find_playbooks(sources)
     inventories = _find_inventories(sources, playbooks)
     ansible_files = {file for file in sources.files if _ANSIBLE_PATH.search(sources.shorten(file))}
@@ -137,16 +139,31 @@ def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
         for name, line in find_unknown_settings(sources.text(file)):
             gaps.append(unevaluated_gap(name, Mark(file, line, 1), _LIST_COMMAND))
 
-    chosen = run.inventory
-    others = (other for other in inventories if not sources.is_test(other.file))
-    if not chosen.is_resolved and any(other.file != chosen.file for other in others):
-        guess = f"that the inventory is {chosen.file}"
-        gaps.append(Gap(guess, "several were found", _LIST_COMMAND, is_minor=True))
+    gaps += _find_inventory_gaps(run.inventory, inventories, sources)
     if run.renderer.reads_os:
         gaps.append(Gap(f"that the hosts run {run.family}", "ansible_os_family", is_minor=True))
 
     for gap in gaps:
         report_gap(gap)
+
+
+def _find_inventory_gaps(
+    chosen: AnsibleInventory, inventories: list[AnsibleInventory], sources: Sources
+) -> Iterator[Gap]:
+    """Yield a gap if the inventory is not the one that the user names, or was a choice."""
+    if chosen.is_resolved:
+        return
+
+    guess = f"that the inventory is {chosen.file}"
+    found = {inventory.file for inventory in inventories}
+    wanted = (found & sources.named) or _list_all_configured_files(sources)
+    if wanted and chosen.file in found - wanted:
+        yield Gap(guess, f"{min(wanted)} has no hosts with a data store", _LIST_COMMAND)
+        return
+
+    rivals = (found & wanted) or {file for file in found if not sources.is_test(file)}
+    if rivals - {chosen.file}:
+        yield Gap(guess, "several were found", _LIST_COMMAND, is_minor=True)
 
 
 def _read_configured_inventory(sources: Sources) -> AnsibleInventory | None:
@@ -160,7 +177,8 @@ def _read_configured_inventory(sources: Sources) -> AnsibleInventory | None:
                 sources.gaps[file] = unevaluated_gap("a dynamic inventory", mark, _LIST_COMMAND)
 
         valid = [part for part in parts.values() if part]
-        if len(valid) < 2:
+        named = [part for part in valid if part.file in sources.named]
+        if len(valid) < 2 or 0 < len(named) < len(valid):
             continue
 
         merged, *later_parts = valid
@@ -178,20 +196,26 @@ def _list_settings_files(sources: Sources) -> list[str]:
     return [file for file in sources.files if file.endswith("ansible.cfg")]
 
 
+def _list_all_configured_files(sources: Sources) -> set[str]:
+    """Return the inventory files of each ``ansible.cfg`` that is not part of a test."""
+    settings_files = (file for file in _list_settings_files(sources) if not sources.is_test(file))
+    return {*_list_configured_files(sources, file) for file in settings_files}
+
+
 def _list_configured_files(sources: Sources, settings_file: str) -> list[str]:
     """List the files at the paths in the ``inventory`` setting of an ``ansible.cfg``."""
-    setting = re.search(r"(?m)^inventory *= *(.+)", sources.text(settings_file))
+    setting = re.search(r"(?m)^inventory[ \t]*[=:](.+?)(?:\s[;#].*)?$", sources.text(settings_file))
     if setting is None:
         return []
 
     files = []
     for name in setting[1].split(","):
-        root = os.path.normpath(Path(settings_file).parent / name.strip())
+        root = os.path.normpath(Path(settings_file).parent / name.strip(" \t\r\"'"))
         for file in sorted(sources.files):
             is_ignored = _ANSIBLE_PATH.search(sources.shorten(file)) or file.endswith(
                 (".cfg", ".retry", ".txt")
             )
-            if not is_ignored and Path(file).is_relative_to(root):
+            if file == root or (not is_ignored and Path(file).is_relative_to(root)):
                 files.append(file)
     return files
 
@@ -226,65 +250,87 @@ def _find_host_patterns(sources: Sources) -> list[str]:
 
 
 def _find_inventories(sources: Sources, playbooks: list[str]) -> list[AnsibleInventory]:
-    """Parse and rank the inventories, preferring production ones that match the plays."""
-    names = _find_host_patterns(sources) if playbooks else []
-    configured = _read_configured_inventory(sources)
-    inventories = [configured] if configured else []
+    """Parse and rank the inventories.
 
-    for file, text in _find_inventory_files(sources, playbooks, names):
+    The command line decides first, and then ``ansible.cfg``. Otherwise, production inventories
+    that match the plays are preferred.
+    """
+    names = _find_host_patterns(sources) if playbooks else []
+    merged = _read_configured_inventory(sources)
+    inventories = [merged] if merged else []
+    configured = _list_all_configured_files(sources)
+
+    def rank_by_user(hosts: AnsibleInventory) -> tuple[bool, bool]:
+        return hosts.file not in sources.named, hosts.file not in configured
+
+    for file, text in _find_inventory_files(sources, playbooks, names, configured):
         terraform = _read_nearby_terraform(sources, file) if "${" in text else ""
         hosts = read_hosts(file, text, terraform)
         if hosts is None:
             continue
-        if inventories and inventories[-1].merge(hosts):
+
+        is_peer = inventories and rank_by_user(inventories[-1]) == rank_by_user(hosts)
+        if is_peer and inventories[-1].merge(hosts):
             sources.used.add(file)
         else:
             inventories.append(hosts)
 
-    settings = "\n".join(sources.text(file) for file in _list_settings_files(sources))
-    default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
-
     def rank(hosts: AnsibleInventory) -> tuple[object, ...]:
-        file = hosts.file
         matched = sum(1 for name in names if hosts.match_pattern(name))
-        is_default = any(name in file for name in default) or file in sources.inventory_parts
         return (
             not hosts.is_resolved,
+            *rank_by_user(hosts),
             len(hosts.marks) < 2,
             matched == 0,
-            sources.is_test(file),
+            sources.is_test(hosts.file),
             bool(hosts.assumed),
             -matched,
-            "prod" not in file,
-            not is_default,
+            "prod" not in hosts.file,
         )
 
     return sorted(inventories, key=rank)
 
 
 def _find_inventory_files(
-    sources: Sources, playbooks: list[str], targets: list[str]
+    sources: Sources, playbooks: list[str], targets: list[str], configured: Collection[str]
 ) -> Iterator[tuple[str, str]]:
     """Yield each file that may be an inventory, with its text. Vagrantfiles come last."""
-    # Whatever its name, an inventory has a connection variable, "hosts:", or a targeted group.
-    headings = (rf"^\[{re.escape(name)}\]" for name in targets)
-    signature = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *headings))
-
     directories = (directory for playbook in playbooks for directory in Path(playbook).parents[:2])
     vagrantfiles = dict.fromkeys(str(directory / "Vagrantfile") for directory in directories)
     other_files = set(sources.files) - set(vagrantfiles) - sources.inventory_parts
 
     for file in (*sort_production_first(other_files), *vagrantfiles):
-        is_named = _INVENTORY.search(file)
-        is_json = file.endswith(".json") or is_stream(file)
-        is_plain = playbooks and Path(file).suffix in ("", ".ini", ".txt", ".yml", ".yaml", ".inv")
-        text = sources.text(file) if is_plain or is_json or is_named else ""
-        if _ANSIBLE_PATH.search(sources.shorten(file)):
+        if file not in configured and _ANSIBLE_PATH.search(sources.shorten(file)):
             continue
 
-        is_likely = is_named or file in vagrantfiles or is_resolved(text)
-        if is_likely or (not is_json and re.search(signature, text.lstrip("-"), re.MULTILINE)):
-            yield file, text
+        is_json = file.endswith(".json") or is_stream(file)
+        is_listing = is_json and is_resolved(sources.text(file))
+        is_likely = file in configured or file in vagrantfiles or _INVENTORY.search(file)
+        if (
+            is_listing
+            or is_likely
+            or (playbooks and _has_inventory_content(sources, file, targets))
+        ):
+            yield file, sources.text(file)
+
+
+def _has_inventory_content(sources: Sources, file: str, targets: list[str]) -> bool:
+    """Return whether a file has the groups of YAML, or a sign of an INI inventory.
+
+    Many files are valid INI inventories, so one needs a connection variable or a targeted group.
+    """
+    is_named = file in sources.named
+    if not is_named and Path(file).suffix not in ("", ".ini", ".txt", ".yml", ".yaml", ".inv"):
+        return False
+
+    text = sources.text(file)
+    if is_resolved(text) or (not _YAML_LIST.match(text) and load_yaml_groups(text, file)):
+        return True
+
+    headings = [rf"^\[{re.escape(name)}(?::children)?\]" for name in targets]
+    if is_named and Path(file).suffix in ("", ".ini"):
+        headings.append(r"^\[[\w.-]+\]")
+    return bool(re.search("|".join((r"ansible_\w+=", *headings)), text, re.MULTILINE))
 
 
 def _read_nearby_terraform(sources: Sources, file: str) -> str:

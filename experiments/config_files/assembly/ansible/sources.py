@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from fnmatch import fnmatchcase
 from functools import cache, cached_property
 from pathlib import Path
@@ -40,6 +40,7 @@ class Sources:
     """The files of a repository. Tasks cannot read any other file.
 
     Attributes:
+        named: the files that are among the ``arguments`` of the command line.
         roles: the directories that have ``tasks`` or ``meta``.
         used: the files that were found or loaded.
         loaded_length: the total length of the loaded files, in characters.
@@ -47,8 +48,10 @@ class Sources:
         inventory_parts: the files that ``ansible.cfg`` combines into one inventory.
     """
 
-    def __init__(self, files: Sequence[str]) -> None:
+    def __init__(self, files: Sequence[str], arguments: Collection[str] = ()) -> None:
         self.files = [*map(os.path.normpath, files)]
+        named = {*map(os.path.abspath, arguments)}
+        self.named = {file for file in self.files if os.path.abspath(file) in named}
         self.used: set[str] = set()
         self.loaded_length = 0
         self.gaps: dict[str, Gap] = {}

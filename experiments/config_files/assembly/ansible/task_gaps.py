@@ -49,22 +49,49 @@ _EDITS_FILES: Final = re.compile(
     r"'(?:[\w.]*\.)?(?:template|copy|lineinfile|blockinfile|replace|ini_file)':"
 )
 _REMOVES_CONFIG: Final = re.compile(r"(?=.*\.conf).*\b(?:absent|link)\b")
-_SETTINGS: Final = re.compile(
-    r"inventory\w*|\w+_paths?|library|host_key\w+|remote_\w+|\w+_(?:user|file|tmp|warnings?)|retry\w+"
-    r"|forks|timeout|\w*callback\w*|interpreter\w*|gather\w*|fact_\w+|nocows|\w*color|pipelining"
-    r"|vault\w+|ansible_managed|transport|ask_\w+|display_\w+|(?:filter|lookup|action|strategy)\w*"
-    r"|\w+_connections"
-    r"|allow_\w+|any_errors_fatal|\w*poll_interval|force_\w+|verbosity|no_log|executable|user|become\w*"
+_OTHER_TARGET: Final = re.compile(r"dnsmasq|garbd|vip.manager|keydb|compose|<\w+>")
+"""The programs that `COMPONENT_NAME` lacks, and a value that is unknown."""
+
+_SETTINGS: Final = frozenset(
+    {
+        *("hash_behaviour", "precedence", "private_role_vars", "playbook_vars_root"),
+        *("playbook_dir", "run_vars_plugins", "vars_plugins", "vars_plugins_enabled"),
+        *("inject_facts_as_vars", "yaml_valid_extensions", "error_on_undefined_vars"),
+        *("jinja2_extensions", "jinja2_native", "null_representation", "run", "skip"),
+    }
 )
+"""The settings of ``ansible.cfg`` that change variables, templates, or the tags that are run.
+
+Source: the sections ``defaults`` and ``tags`` in ``config/base.yml`` of ansible-core 2.22.
+"""
 
 
 def find_unknown_in_play(play: Variables) -> Iterator[str]:
-    """Yield the keywords of a play that are not evaluated."""
-    yield from (str(key) for key in play if not _PLAY_KEYS.fullmatch(str(key)))
+    """Yield the unevaluated parts of a play that matter whichever of its tasks are run."""
     if "~" in str(play.get("hosts")):
         yield "a regular expression in hosts"
     if edits_settings(play.get("handlers")):
         yield "handlers that edit files"
+
+
+def find_unknown_play_keywords(play: Variables) -> list[str]:
+    """Return the keywords of a play that are not evaluated."""
+    return [str(key) for key in play if not _PLAY_KEYS.fullmatch(str(key))]
+
+
+def find_early_end(task: Variables) -> str:
+    """Return the action of a ``meta`` task that may skip later tasks, such as ``end_play``."""
+    actions = (str(task[key]) for key in task if str(key).rpartition(".")[2] == "meta")
+    return next((action for action in actions if action.startswith("end_")), "")
+
+
+def may_touch_program(module: str, arguments: object) -> bool:
+    """Return whether a task may act on a known program, other than by writing its files."""
+    if module in _ARGUMENTS or module == "set_fact":
+        return False
+
+    text = f"{module} {arguments}"
+    return module == "group_by" or bool(COMPONENT_NAME.search(text) or _OTHER_TARGET.search(text))
 
 
 def edits_settings(handlers: object) -> bool:
@@ -81,8 +108,6 @@ def find_unknown_module(task: Variables) -> str:
         module = str(key).rpartition(".")[2]
         if module == "add_host":
             return module
-        if module == "meta" and str(arguments).startswith("end_"):
-            return str(arguments)
 
         is_known = _TASK_KEYWORDS.fullmatch(module) or _HARMLESS_MODULES.fullmatch(module)
         removes = module == "file" and _REMOVES_CONFIG.search(str(arguments))
@@ -121,7 +146,7 @@ def find_unknown_settings(text: str) -> Iterator[tuple[str, int]]:
         if line.startswith("["):
             section = line.strip()
         setting = re.match(r"(\w+) *[=:]", line)
-        if setting and section in ("[defaults]", "[tags]") and not _SETTINGS.fullmatch(setting[1]):
+        if setting and section in ("[defaults]", "[tags]") and setting[1] in _SETTINGS:
             yield setting[1], number
 
 

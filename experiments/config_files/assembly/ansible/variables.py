@@ -58,6 +58,7 @@ class Frame(NamedTuple):
         task_variables: the variables of the enclosing blocks and the task.
         gap: set if it is uncertain whether the task runs.
         loop_gap: set inside a loop whose items are unknown.
+        keyword_gaps: the unevaluated keywords of the task and its enclosing blocks.
     """
 
     file: str
@@ -69,6 +70,7 @@ class Frame(NamedTuple):
     task_variables: Variables = {}  # noqa: RUF012
     gap: Gap | None = None
     loop_gap: Gap | None = None
+    keyword_gaps: tuple[Gap, ...] = ()
 
     def search(self, *kinds: str) -> list[Path]:
         """Return the search path for a kind of file, such as ``templates``."""

@@ -78,7 +78,7 @@ def test_inventory_rules_and_design_agree(
         ("proxy-alone", "ga, gb, gc are a single server"),
         ("three-on-one-host", "several on box"),
         ("multi-primary", "multi-primary mode fails (simulated with a single primary, ma.cnf:8)"),
-        ("spare-slots", "1 in the files, 2 simulated"),
+        ("spare-slots", "that listen writes (haproxy.cfg:7) follows the source"),
     ],
 )
 def test_a_guessed_store_is_inconclusive(
