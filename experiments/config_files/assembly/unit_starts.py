@@ -26,8 +26,11 @@ _SECONDS: Final = {
     **dict.fromkeys(("days", "day", "d"), 86_400),
 }
 
-_BEFORE_RESTART: Final = ("execstop", "execstoppost", "execcondition", "execstartpre", "execstart")
-"""The commands that run between a crash and the next start of the program."""
+_BEFORE_RESTART: Final = ("execstoppost", "execcondition", "execstartpre", "execstart")
+"""The commands that run between a crash and the next start of the program.
+
+``ExecStop=`` is skipped after a crash; see ``service_enter_running`` in ``src/core/service.c``.
+"""
 
 _SLEEP: Final = re.compile(r"(?<![\w.=])sleep +([^;&|'\"]+)")
 _LOOP: Final = re.compile(r"\b(?:while|until|for)\b.*\bdo\b")

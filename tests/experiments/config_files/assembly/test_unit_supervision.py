@@ -206,6 +206,8 @@ def test_systemd_ignores_the_same_lines(lines: str, tmp_path: Path) -> None:
         ("RestartSec=10\nExecStartPre=-/usr/bin/sleep 1m\nExecStartPre=sleep 5", 75),
         ("ExecStartPre=/bin/sh -c 'echo waiting; sleep 45'", 45.1),
         ("ExecStopPost=/bin/sleep 30", 30.1),
+        ('ExecStop=/bin/sh -c "redis-cli -p 26379 sentinel failover m; sleep 20"', 0.1),
+        ("ExecStop=/bin/sleep $DELAY", 0.1),
         ("TimeoutStartSec=5min\nExecStartPre=/bin/sleep 120", 120.1),
         ("ExecStart=\nExecStart=/bin/sh -c 'sleep 20 && exec redis-server /etc/r.conf'", 20.1),
         ("ExecStartPre=/bin/sleep 60\nExecStartPre=", 0.1),
