@@ -107,7 +107,9 @@ class RedisSpec(StrictModel):
     min_replicas_max_lag: Duration = from_seconds(10)
     """A replica counts as in sync if its last acknowledgement is at most this old."""
     replica_priority: int = Field(default=100, ge=0)
-    """The priority of each server that is not listed in `replica-priorities`."""
+    """The priority of each server that is not listed in `replica-priorities`. Redis Cluster ignores
+    it, and promotes a replica even with 0.
+    """
     dataset: DatasetSpec = DatasetSpec()
     """Transfer and load times of the data set."""
 

@@ -92,6 +92,7 @@ class RedisClusterSpec(RedisSpec):
     def shard_specs(self, name: str) -> dict[str, ShardGroupSpec]:
         """Return the spec of each shard as a data store, by name."""
         options = {key: getattr(self, key) for key in RedisSpec.model_fields}
+        del options["replica_priority"]  # only Sentinel reads it
         options["restart"] = self.restart
         options["start_at_boot"] = self.start_at_boot
         return {

@@ -266,6 +266,16 @@ CASES = {
         f"3 masters - 2 on {B} = 1 < 2",
         files(nodes=nodes((B, C), (C, "192.0.2.19"), ("192.0.2.19", B))),
     ),
+    "cluster-ignores-priority": Case(
+        files(
+            one="cluster-enabled yes\nreplica-priority 0", two="cluster-enabled yes\nappendonly yes"
+        ),
+        "replica-priority 0, 100",
+        files(
+            one="cluster-enabled yes\nreplica-priority 100",
+            two="cluster-enabled yes\nappendonly yes",
+        ),
+    ),
     "no-replica-elsewhere": Case(
         files(nodes=nodes((B, B), (C, B), ("192.0.2.19", B))),
         f"shard 1: 2 on {B}",

@@ -106,6 +106,14 @@ def test_a_replica_that_lost_its_master_long_ago_is_not_promoted() -> None:
     assert "cache-1@d" in masters(run_faults(apart, spread, 285, **always))
 
 
+def test_replica_priority_has_no_effect() -> None:
+    """If this fails, a replica with priority 0 would count as unable to take over."""
+    ordinary = run_faults("down a at 5s")
+    zero = run_faults("down a at 5s", **{"replica-priority": 0})
+    assert masters(zero) == masters(ordinary)
+    assert zero.class_seconds() == ordinary.class_seconds()
+
+
 def test_short_hang_causes_no_failover() -> None:
     """If this fails, a pause that is shorter than the timeout would cost a failover."""
     trial = run_faults("hang cache-1@a at 5s for 3s")

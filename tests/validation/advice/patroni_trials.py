@@ -113,6 +113,10 @@ TRIALS: Final[Mapping[str, Trial]] = {
         {"one.yml": patroni_file("", "synchronous_mode_strict: true"), "two.yml": SECOND},
         (Change("one.yml", "synchronous_mode_strict: true", "synchronous_mode_strict: false"),),
     ),
+    "strict-with-one-replica, by standby names": Trial(
+        {"one.yml": patroni_file("  parameters: {synchronous_standby_names: db2}\n")},
+        (Change("one.yml", "  dcs:\n", "  dcs:\n    synchronous_mode: true\n"),),
+    ),
     "even-number-of-members": Trial(
         {"patroni.yml": patroni_file(_format_members("etcd3", A, B))},
         (Change("patroni.yml", f"{B}:2379", f"{B}:2379,{C}:2379", in_words=True),),

@@ -316,6 +316,10 @@ TRIALS: Final[Mapping[str, Trial]] = {
         {"nodes.txt": NODES.replace("2 192.0.2.12:6379@16379", "2 192.0.2.11:6381@16381")},
         (Change("nodes.txt", "192.0.2.11:6381@16381", "192.0.2.12:6379@16379", in_words=True),),
     ),
+    "cluster-ignores-priority": Trial(
+        {"redis.conf": "cluster-enabled yes\nprotected-mode no\nreplica-priority 0\n"},
+        (Change("redis.conf", "priority 0\n", "priority 0\ncluster-replica-no-failover yes\n"),),
+    ),
     "no-replica-elsewhere": Trial(
         {
             "nodes.txt": NODES.replace("4 192.0.2.12", "4 192.0.2.11").replace(

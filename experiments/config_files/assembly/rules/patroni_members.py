@@ -16,9 +16,15 @@ from sengu.experiments.config_files.programs.patroni.reader import (
     format_setting_advice,
     has_nofailover,
 )
+from sengu.experiments.config_files.programs.patroni.standby_names import list_user_standby_names
+from sengu.experiments.config_files.programs.postgresql.reader import list_standby_names
+from sengu.experiments.config_files.programs.postgresql.standby_names import StandbyNames
 from sengu.models.base.spec.sourced import as_name
 
 _DOCS: Final = "https://patroni.readthedocs.io/en/latest"
+_SYNCHRONOUS_REPLICATION: Final = (
+    "https://www.postgresql.org/docs/current/warm-standby.html#SYNCHRONOUS-REPLICATION-HA"
+)
 
 
 def _iter_clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], int]]:
@@ -125,12 +131,14 @@ def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "The loss of the only replica stops all writes",
-    happens="In strict mode the primary waits until a replica has each write. With two servers, "
-    "losing either one stops all writes.",
+    happens="In strict mode, or with synchronous_standby_names, the primary waits until a replica "
+    "has each write. With two servers, losing either one stops all writes.",
     source=f"{_DOCS}/replication_modes.html#synchronous-mode",
 )
 def strict_with_one_replica(deployment: Deployment) -> Iterator[Breach]:
-    """Find ``synchronous_mode_strict`` in a cluster of two servers."""
+    """Find ``synchronous_mode_strict`` with two servers, and standby names without a spare."""
+    yield from _find_needed_standbys(deployment)
+
     for scope, members, count in _iter_clusters(deployment):
         if count != 2:
             continue
@@ -143,3 +151,30 @@ def strict_with_one_replica(deployment: Deployment) -> Iterator[Breach]:
                     deployment, config, "synchronous_mode_strict: false"
                 )
                 yield Breach(strict.mark, values, f"a third server, or {instead}")
+
+
+def _find_needed_standbys(deployment: Deployment) -> Iterator[Breach]:
+    """Find a ``synchronous_standby_names`` that needs all its standbys, also without Patroni."""
+    shared = [config for config in deployment.of(PATRONI_FILES) if not config.root.at("scope")]
+    for _, members, count in _iter_clusters(deployment):
+        settings = list_user_standby_names(deployment, [*members, *shared])
+        instead = format_setting_advice(deployment, members[0], "synchronous_mode: true")
+        yield from _report_standbys(settings, count, instead)
+
+    settings = list_standby_names(deployment)
+    if settings and not deployment.of(PATRONI_FILES):
+        group = deployment.inventory.groups.get(("postgresql", "postgresql"))
+        instead = "synchronous_standby_names = '' (a failover may then lose writes)"
+        yield from _report_standbys(settings, len(group.hosts) if group else 0, instead)
+
+
+def _report_standbys(settings: list[StandbyNames], servers: int, instead: str) -> Iterator[Breach]:
+    for setting in settings:
+        if setting.needs_every_standby(servers):
+            yield Breach(
+                setting.line.mark,
+                f"synchronous_standby_names = {setting.line.value}: no standby to spare",
+                f"one more standby that the setting names, or {instead}",
+                source=_SYNCHRONOUS_REPLICATION,
+                title="The loss of one replica stops all writes" if servers > 2 else "",
+            )

@@ -9,6 +9,8 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.config_files.base.directives import Directive
+from sengu.experiments.config_files.base.placeholders import is_filled_in
+from sengu.experiments.config_files.base.values import is_enabled
 
 if TYPE_CHECKING:
     from sengu.experiments.config_files.assembly.config import Config
@@ -56,6 +58,13 @@ def list_dynamic_sections(cluster: Sequence[Config], config: Config) -> list[Dir
 
     sections = [other.root.at("bootstrap", "dcs") for other in reversed(cluster)]
     return [section for section in sections if section]
+
+
+def may_be_synchronous(mode: Directive | None) -> bool:
+    """Return whether ``synchronous_mode`` is on, or is a placeholder."""
+    if mode is None:
+        return False
+    return is_enabled(mode) or mode.value.lower() == "quorum" or not is_filled_in(mode)
 
 
 def report_ignored_lines(draft: Draft, cluster: Sequence[Config]) -> None:

@@ -43,6 +43,7 @@ from sengu.experiments.config_files.programs.patroni.hosts import (
     locate,
     member_lines,
 )
+from sengu.experiments.config_files.programs.patroni.standby_names import draft_strict_mode
 from sengu.experiments.config_files.programs.patroni.variables import read_container, spilo_settings
 from sengu.experiments.config_files.programs.postgresql.reader import SERVER
 from sengu.models.base.spec.sourced import ASSUMED, Sourced
@@ -146,7 +147,8 @@ def _add(draft: Draft) -> None:
     draft.blocks["postgresql"] = {group.name: server}
 
     tags = {host: _read_tags(draft, section) for host, _, section in group.members if section}
-    draft.blocks["patroni"] = {group.name: _build_patroni_block(draft, configs, primary, tags)}
+    block = _build_patroni_block(draft, configs, primary, tags)
+    draft.blocks["patroni"] = {group.name: block | draft_strict_mode(draft, group, configs)}
     draft.stores[group.name] = {"resolver": "hosts"}
 
     store = lease_store(configs)

@@ -13,7 +13,10 @@ from sengu.experiments.config_files.base.values import (
     time_setting,
 )
 from sengu.experiments.config_files.programs.consul.reader import CONSUL_FILES
-from sengu.experiments.config_files.programs.patroni.dynamic import is_member_file
+from sengu.experiments.config_files.programs.patroni.dynamic import (
+    is_member_file,
+    may_be_synchronous,
+)
 from sengu.experiments.config_files.programs.patroni.instructions import (
     DEVICE_WARNING,
     RELOAD_WARNING,
@@ -175,7 +178,7 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(PATRONI_FILES):
         synchronous = dynamic_setting(deployment, config, "synchronous_mode")
         is_single_pod = config.pod_set is not None and len(config.pod_set.pods) == 1
-        if is_single_pod or _may_be_synchronous(synchronous):
+        if is_single_pod or may_be_synchronous(synchronous):
             continue
 
         supervisions = deployment.supervisions_near(config)
@@ -197,12 +200,6 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
         if word != "required" and is_filled_in(mode):
             values = _describe_watchdog(config, word)
             yield Breach((mode or watchdog).mark, values, instead, warnings=warnings, title=title)
-
-
-def _may_be_synchronous(mode: Directive | None) -> bool:
-    if mode is None:
-        return False
-    return is_enabled(mode) or mode.value.lower() == "quorum" or not is_filled_in(mode)
 
 
 def _advise_fencing(deployment: Deployment, config: Config) -> tuple[str, tuple[str, ...]]:

@@ -6,6 +6,7 @@ manual.
 """
 
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -20,6 +21,10 @@ from sengu.experiments.config_files.base.known_options import KnownOptions
 from sengu.experiments.config_files.base.options import Options
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.servers import Roster, Server
+from sengu.experiments.config_files.programs.postgresql.standby_names import (
+    StandbyNames,
+    read_standby_names,
+)
 from sengu.experiments.spec.errors import Mark
 from sengu.models.base.spec.sourced import Sourced
 
@@ -94,7 +99,7 @@ def _locate(inventory: Inventory) -> None:
     delayed = set()
     for config in files:
         if _is_delayed(config):
-            aliases = host_aliases((), _get_host(inventory, config))
+            aliases = host_aliases((), _get_host(inventory.deployment, config))
             delayed.add(inventory.machine(aliases))
     replicas.sort(key=lambda member: member.host in delayed)
 
@@ -109,7 +114,7 @@ def _collect_servers(
     primary = _choose_primary(inventory, standbys)
     servers = [Server(host_aliases([primary]), conninfo_lines[:1], first=True)]
     for config, line in zip(standbys, conninfo_lines, strict=True):
-        aliases = host_aliases((), _get_host(inventory, config))
+        aliases = host_aliases((), _get_host(inventory.deployment, config))
         servers.append(Server(aliases, [line], first=False))
 
     roster = Roster(inventory, servers)
@@ -127,13 +132,13 @@ def _choose_primary(inventory: Inventory, standbys: Sequence[Config]) -> str:
         return any(host == other or inventory.machines.same(host, other) for other in others)
 
     upstreams = [primary_conninfo(config)["host"].split(",") for config in standbys]
-    replicas = [*_get_host(inventory, config) for config in standbys]
+    replicas = [*_get_host(inventory.deployment, config) for config in standbys]
     followed = [hosts[0] for hosts in upstreams]
     roots = [host for host in followed if not is_among(host, replicas)]
     primary = max(roots or followed, key=followed.count)
 
     for config, hosts in zip(standbys, upstreams, strict=True):
-        if not is_among(primary, [*hosts, *_get_host(inventory, config)]):
+        if not is_among(primary, [*hosts, *_get_host(inventory.deployment, config)]):
             line = config.root.section("primary_conninfo")
             inventory.uncertain.append(describe_chain(inventory, line))
             break
@@ -152,24 +157,36 @@ def _add(draft: Draft) -> None:
     draft.blocks["postgresql"] = {"postgresql": block}
     draft.stores["postgresql"] = {"resolver": "hosts"}
     draft.add_operator("postgresql", "patroni")
-    _report_synchronous_standby(draft, files)
+
+    if settings := list_standby_names(draft.deployment):
+        line = settings[0].line
+        report_unsimulated_wait(draft, line)
+        draft.doubts.append(
+            f"{draft.place(line)}: commits wait for a synchronous standby, which is not simulated "
+            "without Patroni. Clear synchronous_standby_names before the last such standby stops"
+        )
 
 
-def _report_synchronous_standby(draft: Draft, files: Sequence[Config]) -> None:
-    lines = (config.root.last("synchronous_standby_names") for config in files)
-    line = next((line for line in lines if line and line.value), None)
-    if line is None:
-        return
+def list_standby_names(deployment: Deployment) -> list[StandbyNames]:
+    """Return the setting of each server whose commits wait; ``postgresql.auto.conf`` wins."""
+    files = deployment.of(POSTGRESQL_FILES)
+    parameters = defaultdict[object, list[Directive]](list)
+    for config in sorted(files, key=lambda file: file.name.endswith(".auto.conf")):
+        server = config.hosts or _get_host(deployment, config) or Path(config.name).parent
+        parameters[server] += config.root.inside
+    return [setting for lines in parameters.values() if (setting := read_standby_names(lines))]
 
+
+def report_unsimulated_wait(draft: Draft, line: Directive) -> None:
+    """Report that the design lacks the wait for a ``synchronous_standby_names``."""
     draft.origin(line)
-    draft.doubts.append(
-        f"{draft.place(line)}: commits wait for a synchronous standby, which is not simulated "
-        "without Patroni. Clear synchronous_standby_names before the last such standby stops"
+    draft.decisive.append(
+        f"that commits wait for no standby, despite synchronous_standby_names ({draft.place(line)})"
     )
 
 
-def _get_host(inventory: Inventory, config: Config) -> tuple[str, ...]:
-    return inventory.deployment.host_in(config.name.replace("/var/lib/", "/etc/"))
+def _get_host(deployment: Deployment, config: Config) -> tuple[str, ...]:
+    return deployment.host_in(config.name.replace("/var/lib/", "/etc/"))
 
 
 def _is_delayed(config: Config) -> bool:
@@ -187,7 +204,8 @@ POSTGRESQL_FILES: Final = ConfiguredProgram(
     _read,
     re.compile(
         r"^[ \t]*(primary_conninfo|synchronous_standby_names|recovery_min_apply_delay)"
-        r"[ \t]*=[ \t]*'?[\w\"*]",
+        r"[ \t]*=[ \t]*'?[\w\"*]"
+        r"|\A# Do not edit this file manually!(?s:.*)^synchronous_",  # cleared by ALTER SYSTEM
         re.MULTILINE,
     ),
     known_options=KnownOptions("programs/postgresql"),

@@ -37,6 +37,7 @@ if TYPE_CHECKING:
 SERVER: Final = Options(
     "redis_cluster.RedisClusterSpec",
     synonyms={"replica": "slave"},
+    exclude=("replica_priority",),
 )
 
 

@@ -1,16 +1,21 @@
-"""Placement rules of a Redis Cluster: nodes that share a failure domain."""
+"""Lint rules for Redis Cluster: nodes that share a failure domain, and ignored priorities."""
 
 from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.config_files.base.findings import Breach, rule
+from sengu.experiments.config_files.base.values import is_enabled
+from sengu.experiments.config_files.programs.redis_cluster.creation import node_files
 from sengu.experiments.config_files.programs.redis_cluster.reader import clusters
 
 if TYPE_CHECKING:
+    from sengu.experiments.config_files.assembly.config import Config
     from sengu.experiments.config_files.assembly.deployment import Deployment
 
 _SOURCE: Final = "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/"
+_DEFAULT_PRIORITY: Final = "100"
 
 
 @rule(
@@ -51,3 +56,35 @@ def no_replica_elsewhere(deployment: Deployment) -> Iterator[Breach]:
             if len(set(shard.hosts)) == 1:
                 values = f"shard {number}: {len(shard.hosts)} on {shard.hosts[0]}"
                 yield Breach(shard.master.mark, values, "a replica on another host")
+
+
+@rule(
+    "notice",
+    "Redis Cluster ignores replica-priority",
+    happens="Only Sentinel reads this option. A cluster may promote any replica, even one with "
+    "priority 0, so priorities do not keep the masters at one site.",
+    source="https://github.com/redis/redis/issues/13654",
+)
+def cluster_ignores_priority(deployment: Deployment) -> Iterator[Breach]:
+    """Find priorities that differ or are 0, among the nodes that may be promoted."""
+    lines = [
+        _find_last(file, "replica-priority", "slave-priority")
+        for file in node_files(deployment)
+        if not is_enabled(
+            _find_last(file, "cluster-replica-no-failover", "cluster-slave-no-failover")
+        )
+    ]
+    values = {line.value if line else _DEFAULT_PRIORITY for line in lines}
+    priorities = sorted(filter(str.isdecimal, values), key=lambda value: (len(value), value))
+    if len(priorities) < 2 and "0" not in priorities:
+        return
+
+    unusual = next(priority for priority in priorities if priority != _DEFAULT_PRIORITY)
+    line = next(line for line in lines if line and line.value == unusual)
+    instead = "cluster-replica-no-failover yes, on each replica that must never be promoted"
+    yield Breach(line.mark, f"{line.words[0]} {', '.join(priorities)}", instead)
+
+
+def _find_last(file: Config, *names: str) -> Directive | None:
+    """Return the last line that sets an option, under any of its names."""
+    return next((line for line in reversed(file.root.inside) if line.words[0] in names), None)

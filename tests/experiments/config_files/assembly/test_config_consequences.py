@@ -268,6 +268,7 @@ NOT_SIMULATED = {
     },
     "each process is reached at its own address": {"wrong-announced-address"},
     "each master has Sentinels of its own": {"masters-share-sentinels"},
+    "all nodes of a Redis Cluster have the same options": {"cluster-ignores-priority"},
     "each name is a site of its own": {"site-spelled-twice"},
     "clients of Galera never change the same row": {"several-nodes-written"},
     "replication by position is left out": {"failover-needs-gtids"},
