@@ -115,6 +115,7 @@ def propose_generated_names(design: DesignSpec, system: System) -> Iterator[Prop
             text,
             (service, *new_blocks, *removal),
             labels=("a generated hosts file",),
+            further_options=("restart",) if new_blocks else (),
             changes_topology=bool(new_blocks),
             kind=ChangeKind.CLIENT,
         )

@@ -203,13 +203,14 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
 
     subject = " and ".join(names)
     yield ProposedChange(
-        f"Give the load balancer of {subject} a readiness check that writes to the data store",
+        f"Give the load balancer of {subject} a fail-open readiness check that writes to the data "
+        "store",
         tuple(f"applications.{name}.readiness-check={{fail-open: yes}}" for name in names),
         struck=(*sorted(hosts), *design.sites),
         note="in a split brain, it can send more writes to the master that loses them",
         labels=("a readiness check that writes",),
         requires=f"a load balancer in front of {subject}, which sengu assumes",
-        brief=f"Give the load balancer of {subject} a readiness check that writes",
+        brief=f"Give the load balancer of {subject} a fail-open readiness check that writes",
         kind=ChangeKind.CLIENT,
     )
 

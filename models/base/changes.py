@@ -165,6 +165,7 @@ def require_consul(design: DesignSpec, change: ProposedChange) -> Iterator[Propo
                 *change.settings,
             ),
             price="Consul is one more system to operate",
+            further_options=(*change.further_options, "restart"),
             changes_topology=True,
             new_hosts=(*change.new_hosts, *list_new_hosts(design, servers)),
         )

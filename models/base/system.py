@@ -132,6 +132,8 @@ class ProposedChange(NamedTuple):
         is_only_for_errors: it is tried only against an error of `sengu check` that the other steps
             leave. Earlier, it could displace a step that makes the design sound.
         brief: the first screen's ``text``, if it differs. It names what the change ``requires``.
+        further_options: the options that it sets, but that neither its sentence nor a precaution
+            names. One without which it does harm must be named instead.
         fixes_defect: for an upgrade, the rule of `sengu check` that names the defect which it ends.
         kind: decides its place among the steps. Each proposal states it.
         parts: the single changes that it combines; empty if it is one itself.
@@ -154,6 +156,7 @@ class ProposedChange(NamedTuple):
     parts: tuple[ProposedChange, ...] = ()
     precaution: str = ""
     brief: str = ""
+    further_options: tuple[str, ...] = ()
     fixes_defect: str = ""
     automated_by: str = ""
     kind: ChangeKind = ChangeKind.TIMER

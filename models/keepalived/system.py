@@ -30,6 +30,7 @@ def propose_track_script(design: DesignSpec, system: System) -> Iterator[Propose
             yield ProposedChange(
                 f"Add a track_script that needs {duty} to keepalived {name}",
                 (f"keepalived.{name}.track-script={{{title.lower()}: {script}}}",),
+                further_options=("interval", "fall"),
                 kind=ChangeKind.CLIENT,
             )
 

@@ -15,9 +15,11 @@ from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System
 from sengu.models.mysql.versions import MAJOR_UPGRADE_WARNING, command_for_version
+from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
+    from sengu.models.mysql.spec import MySqlSpec
 
 
 FAST_DETECTION: Final = (
@@ -26,6 +28,13 @@ FAST_DETECTION: Final = (
     "master-retry-count=86400",
 )
 """The replica settings that Orchestrator's ``docs/configuration-failure-detection.md`` advises."""
+
+
+def list_channel_options(group: MySqlSpec) -> tuple[str, ...]:
+    """Return the options of the replication channel that `FAST_DETECTION` would state anew."""
+    stated = group.model_dump(mode="json", by_alias=True, exclude_unset=True)
+    values = dict(setting.split("=") for setting in FAST_DETECTION[1:])
+    return tuple(key for key, value in values.items() if str(stated.get(key)) != value)
 
 
 def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -48,9 +57,15 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
         for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION):
             settings.append(f"mysql.{name}.{option}")
 
+        further = ["recover-master-cluster-filters", "restart", *list_channel_options(group)]
+        if group.slave_net_timeout != from_seconds(4):
+            further += ["slave-net-timeout", "master-heartbeat-period"]
+
         yield ProposedChange(
-            text=f"Fail {name} over with three Orchestrators in a Raft group ({', '.join(hosts)})",
+            text=f"Fail {name} over with three Orchestrators in a Raft group ({', '.join(hosts)}), "
+            "with GTIDs, read_only and RecoverNonWriteableMaster",
             settings=tuple(settings),
+            further_options=tuple(further),
             labels=("Orchestrator",),
             changes_topology=True,
             new_hosts=list_new_hosts(design, hosts),

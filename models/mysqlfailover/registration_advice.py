@@ -34,6 +34,19 @@ def list_missing_retry(design: DesignSpec, name: str) -> tuple[str, ...]:
     return list_retry_settings(design, name) if fences else ()
 
 
+def add_retry(change: ProposedChange, settings: tuple[str, ...]) -> ProposedChange:
+    """Return a change with these settings of the retry, if any, which its sentence then names."""
+    if not settings:
+        return change
+
+    words = ", with a hook that retries the registration in Consul"
+    return change._replace(
+        text=change.text + words,
+        brief=change.brief and change.brief + words,
+        settings=(*change.settings, *settings),
+    )
+
+
 def propose_register_retry(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose the retry alone, for each monitor that fences without it."""
     for name, monitor in design.mysqlfailover.items():

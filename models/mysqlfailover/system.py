@@ -23,6 +23,7 @@ from sengu.models.base.override import quote_name
 from sengu.models.base.system import ChangeKind, Fields, ProposedChange, System, label_by_name
 from sengu.models.mysqlfailover.client_advice import has_static_clients, propose_master_name
 from sengu.models.mysqlfailover.registration_advice import (
+    add_retry,
     list_missing_retry,
     list_retry_settings,
     propose_register_retry,
@@ -70,16 +71,19 @@ def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedC
             continue
 
         settings = []
+        instead = ""
         if monitor.master_fail_retry is not None:
             # The tool refuses both options together.
+            instead = ", in place of --master-fail-retry"
             settings.append(f"mysqlfailover.{name}.master-fail-retry=null")
         settings.append(f"mysqlfailover.{name}.exec-fail-check=query-master")
 
         timeout = format_duration(monitor.fencing.timeout)
         yield ProposedChange(
             text=f"Check the master of {monitor.of} with an --exec-fail-check script that has a "
-            f"timeout of {timeout}",
-            brief=f"Check {monitor.of} with an --exec-fail-check script (timeout {timeout})",
+            f"timeout of {timeout}{instead}",
+            brief=f"Check {monitor.of} with an --exec-fail-check script (timeout {timeout})"
+            + instead,
             settings=tuple(settings),
             labels=("an --exec-fail-check script",),
             kind=ChangeKind.TIMER,
@@ -87,16 +91,24 @@ def propose_fail_check(design: DesignSpec, system: System) -> Iterator[ProposedC
 
 
 def propose_forced_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a supervisor with ``--force``, without which the tool restarts in mode fail."""
+    """Propose a supervisor, with the options without which the tool does not survive a restart.
+
+    A console dies without a terminal, a stale pid file blocks a detached daemon, and without
+    ``--force`` the tool restarts in mode fail.
+    """
     for change in propose_supervisor(design, system):
-        force = f"{change.overrides[0].parent}.force=yes"
-        yield change._replace(
-            text=f"{change.text}, with --force", settings=(*change.settings, force)
-        )
+        path = change.overrides[0].parent
+        monitor = design.mysqlfailover[path.removeprefix("mysqlfailover.")]
+        text = f"{change.text}, with --daemon=nodetach --force"
+        settings = [*change.settings, f"{path}.force=yes", f"{path}.daemon=nodetach"]
+        if monitor.master_fail_retry is not None:  # A daemon ignores it.
+            text += ", and without --master-fail-retry"
+            settings.append(f"{path}.master-fail-retry=null")
+        yield change._replace(text=text, settings=tuple(settings))
 
 
 def propose_force(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose ``--force`` for good, and running in the foreground, which needs it.
+    """Propose ``--force`` for good, and a daemon in the foreground, which needs it.
 
     Only a detached daemon of 1.6.5 unregisters at a clean stop, and so stops the replicas
     (``shutdown.py``). Any other tool finds its own registration, and restarts in mode fail.
@@ -116,10 +128,10 @@ def propose_force(design: DesignSpec, system: System) -> Iterator[ProposedChange
 
         if monitor.deletes_row_at_exit:
             foreground = ProposedChange(
-                text=f"Remove --daemon from {subject}",
-                settings=(f"mysqlfailover.{name}.daemon=no",),
+                text=f"Run {subject} with --daemon=nodetach",
+                settings=(f"mysqlfailover.{name}.daemon=nodetach",),
                 against="lost writes",
-                labels=("no --daemon",),
+                labels=("--daemon=nodetach",),
                 kind=ChangeKind.PROTECTION,
             )
             yield foreground if monitor.force else combine(foreground, force)
@@ -143,12 +155,13 @@ def _propose_own_host(design: DesignSpec, name: str) -> Iterator[ProposedChange]
     host = choose_manager_host(design, monitor.host, succession)
     if host:
         move = f"mysqlfailover.{name}.host={quote_name(host)}"
-        yield ProposedChange(
+        change = ProposedChange(
             text=f"Run mysqlfailover on {host} instead of {monitor.host}",
-            settings=(move, *list_missing_retry(design, name)),
+            settings=(move,),
             labels=(f"mysqlfailover on {host}",),
             kind=ChangeKind.MOVE,
         )
+        yield add_retry(change, list_missing_retry(design, name))
 
 
 def _propose_read_only_start(
@@ -213,7 +226,10 @@ def propose_hooks(design: DesignSpec, system: System) -> Iterator[ProposedChange
         yield from _propose_read_only_start(design, name, writable)
 
         retry = list_retry_settings(design, name)
-        fences = propose_power_off(spec.of, before, spec.fencing, needs=retry)
+        fences = [
+            add_retry(fence, retry) if fence.needs_power_control else fence
+            for fence in propose_power_off(spec.of, before, spec.fencing)
+        ]
         if spec.host != group.master:
             yield from fences
         else:

@@ -19,7 +19,7 @@ from sengu.models.base.fencing.changes import HookSetting, propose_address_move,
 from sengu.models.base.fencing.names import ACTIONS, POWER_OFF, list_actions
 from sengu.models.base.override import format_names
 from sengu.models.base.system import HALTED, ChangeKind, ProposedChange, System, label_by_name
-from sengu.models.mysql.system import FAST_DETECTION
+from sengu.models.mysql.system import FAST_DETECTION, list_channel_options
 from sengu.sim.clock import from_seconds
 
 if TYPE_CHECKING:
@@ -56,7 +56,10 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
             # 8.0 has the new name only since 8.0.26.
             option = "replica_net_timeout" if servers.version == "8.4" else "slave_net_timeout"
             yield ProposedChange(
-                f"Set {option} to 4 on the replicas of {name}", settings, kind=ChangeKind.TIMER
+                f"Set {option} to 4 on the replicas of {name}, with a heartbeat every 2 s",
+                settings,
+                further_options=list_channel_options(servers),
+                kind=ChangeKind.TIMER,
             )
         starts_writable = servers.read_only is not True and not servers.super_read_only
         makes_writable = [f"{prefix}.recover-non-writeable-master=yes"]
@@ -64,13 +67,14 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
             makes_writable.append(f"{prefix}.fences-non-writeable-master=no")
         price = "making a source writable blocks automatic failovers for a while"
         if starts_writable:
-            text = f"Start each server of {name} read-only"
+            text = f"Start each server of {name} read-only, with RecoverNonWriteableMaster"
             settings = (f"mysql.{name}.read-only=yes", *makes_writable)
             yield ProposedChange(
                 text, settings, "split brain", price=price, kind=ChangeKind.PROTECTION
             )
         elif not spec.recover_non_writeable_master:
-            text = f"Let Orchestrator make the source of {name} writable after its restart"
+            text = f"Make the source of {name} writable after its restart, with "
+            text += "Orchestrator's RecoverNonWriteableMaster"
             yield ProposedChange(
                 text, tuple(makes_writable), price=price, kind=ChangeKind.PROTECTION
             )

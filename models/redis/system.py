@@ -86,6 +86,7 @@ def propose_sentinels(design: DesignSpec, system: System) -> Iterator[ProposedCh
             text,
             (*added, f"sentinel.{name}={block}", *clients),
             labels=("three Sentinels",),
+            further_options=("quorum", "down-after-milliseconds", "restart"),
             changes_topology=True,
             new_hosts=list_new_hosts(design, hosts),
             kind=ChangeKind.MOVE,

@@ -19,7 +19,7 @@ from sengu.models.base.changes import (
     unused_site_name,
 )
 from sengu.models.base.system import ChangeKind, PlacedProgram, ProposedChange
-from sengu.models.mysqlfailover.registration_advice import list_missing_retry
+from sengu.models.mysqlfailover.registration_advice import add_retry, list_missing_retry
 
 _MAJORITY_RULE: Final = "majority-at-one-site"
 
@@ -27,14 +27,14 @@ _MAJORITY_RULE: Final = "majority-at-one-site"
 class _Monitor(NamedTuple):
     """A failover manager that runs on one host; ``setting`` has a placeholder for another host.
 
-    ``needs`` has the settings without which it is unsafe at a site of its own.
+    ``retry`` has the settings of the hook's retry, without which it is unsafe at a site of its own.
     """
 
     title: str
     host: str
     store: str
     setting: str
-    needs: tuple[str, ...] = ()
+    retry: tuple[str, ...] = ()
 
 
 def lacks_vote(evaluator: FixEvaluator, change: ProposedChange) -> bool:
@@ -66,7 +66,7 @@ def _list_monitors(design: DesignSpec, site: str) -> list[_Monitor]:
             host=manager.host,
             store=manager.of,
             setting=setting,
-            needs=list_missing_retry(design, name),
+            retry=list_missing_retry(design, name),
         )
         monitors.append(monitor)
     for name, orchestrator in design.orchestrator.items():
@@ -108,22 +108,24 @@ def _move_monitor(design: DesignSpec, monitor: _Monitor) -> ProposedChange:
         if program.text and program.host == monitor.host
     )
     if can_move_host:
-        return ProposedChange(
+        move = ProposedChange(
             text=f"Put {monitor.host} {location}",
-            settings=(move_host(monitor.host, site), *monitor.needs),
+            settings=(move_host(monitor.host, site),),
             labels=labels,
             changes_topology=True,
             adds_site=site not in design.sites,
             kind=ChangeKind.MOVE,
         )
+        return add_retry(move, monitor.retry)
 
     host, host_setting = new_host(site)
-    return ProposedChange(
+    move = ProposedChange(
         text=f"Put the {monitor.title} of {monitor.host} on a new host {location}",
-        settings=(host_setting, monitor.setting.format(host), *monitor.needs),
+        settings=(host_setting, monitor.setting.format(host)),
         labels=labels,
         changes_topology=True,
         new_hosts=(host,),
         adds_site=site not in design.sites,
         kind=ChangeKind.MOVE,
     )
+    return add_retry(move, monitor.retry)

@@ -17,7 +17,12 @@ from sengu.experiments.config_files.base.formats.sections import read_ini
 from sengu.experiments.config_files.base.programs import ConfiguredProgram
 from sengu.experiments.config_files.base.shell.files import join_lines
 from sengu.experiments.config_files.base.shell.utilities import Command
-from sengu.experiments.config_files.base.supervision import Supervision, Syntax, supervise_pod
+from sengu.experiments.config_files.base.supervision import (
+    EXITS_WITH_ZERO,
+    Supervision,
+    Syntax,
+    supervise_pod,
+)
 from sengu.experiments.config_files.base.values import is_disabled, to_duration
 lazy from sengu.models.base.spec.base import BootPolicy
 
@@ -95,8 +100,10 @@ def supervise_pod_container(container: Container, program: ConfiguredProgram) ->
     return _apply_main_process(supervision, container, program)
 
 
-def is_restarting_policy(policy: str) -> bool:
-    """Return whether a value of ``--restart`` is known to restart a crashed container."""
+def is_restarting_policy(policy: str, program: str) -> bool:
+    """Return whether a value of ``--restart`` is known to restart a crashed program."""
+    if program in EXITS_WITH_ZERO:
+        return _find_boot_policy(policy) == "always"
     return _find_boot_policy(policy) not in ("never", None)
 
 
@@ -111,10 +118,8 @@ def _read_engine_policy(service: Directive, program: str) -> Supervision:
         syntax = _CREATORS.get(service.text(CREATOR), "compose")
         line = service.last("restart") or Directive((), service.mark)
         supervision = _read_condition(program, syntax, line)
-        if supervision.delay and service.text(CREATOR).startswith("podman"):
-            guess = "that podman-restart.service starts containers at boot"
-            return supervision.guess(guess, line.mark)
-        return supervision
+        is_podman = service.text(CREATOR).startswith("podman")
+        return _apply_podman(supervision) if is_podman else supervision
 
     supervision = _read_section(program, section)
     if not section.last("condition"):
@@ -124,6 +129,24 @@ def _read_engine_policy(service: Directive, program: str) -> Supervision:
     if supervision.delay and (delay := section.last("delay")):
         guess = "that Compose runs the services, which unlike Swarm ignores their restart delay"
         supervision = supervision.guess(guess, delay.mark)
+    return supervision
+
+
+def _apply_podman(supervision: Supervision) -> Supervision:
+    """Return what Podman does at boot. It has no daemon, so only a service starts containers.
+
+    Source: ``podman-restart.service``, which selects only the policy ``always`` before 5.8.2.
+    """
+    supervision = replace(supervision, is_podman=True)
+    line = supervision.line
+    policy = line.value.lower()
+    if policy == "always" or supervision.is_assumed:
+        return supervision.guess("that podman-restart.service starts containers at boot", line.mark)
+
+    supervision = replace(supervision, start_at_boot="never")
+    if policy == "unless-stopped":
+        guess = "that Podman is older than 5.8.2, and starts no unless-stopped container at boot"
+        return supervision.guess(guess, line.mark)
     return supervision
 
 
@@ -155,7 +178,7 @@ def _read_condition(program: str, syntax: Syntax, line: Directive) -> Supervisio
     if start_at_boot is None:
         return supervision.guess_restart(line)
 
-    delay = None if start_at_boot == "never" else DOCKER_DELAY
+    delay = DOCKER_DELAY if is_restarting_policy(line.value, program) else None
     supervision = replace(supervision, delay=delay, start_at_boot=start_at_boot)
     return _state_limit(supervision, line.value.partition(":")[2])
 

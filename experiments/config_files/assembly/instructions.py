@@ -6,7 +6,7 @@ that a simulated result relied on.
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from itertools import groupby
+from itertools import groupby, product
 from operator import attrgetter
 from pathlib import PurePath
 from pkgutil import resolve_name
@@ -50,15 +50,22 @@ _SERVERS: Final = {
 """The executables that are not named like their system's unit or process."""
 
 _RESTART_POLICIES: Final = {
-    "compose": ("in the services at {}, in place of any other restart", "restart: unless-stopped"),
+    "compose": ("in the services at {}, in place of any other restart", "restart: {}"),
     "deploy": ("under deploy.restart_policy at {}, which overrides restart", "condition: any"),
-    "docker run": ("in the commands at {}, in place of any other", "--restart unless-stopped"),
-    "ansible": ("in the tasks at {}, in place of any other", "restart_policy: unless-stopped"),
+    "docker run": ("in the commands at {}, in place of any other", "--restart {}"),
+    "ansible": ("in the tasks at {}, in place of any other", "restart_policy: {}"),
 }
 """For each syntax, the place and line that start a container after a crash and at boot."""
 
+# Source: that unit in Podman 4.3.1, and the release notes of 5.8.2, which add ``unless-stopped``.
+_PODMAN_SERVICE: Final = (
+    "podman-restart.service is enabled, or Podman starts no container at boot; without root, it "
+    "is the user's own service, and needs loginctl enable-linger"
+)
+
 _BOOT_STATES: Final = {
-    "always": "starts at boot: its unit is enabled, or its container restarts unless stopped",
+    "always": "starts at boot: its unit is enabled, or its container has the restart policy always "
+    "(with Podman, podman-restart.service is enabled too)",
     "after-crash": "starts at boot only after a crash of its host",
     "never": "does not start at boot",
 }
@@ -280,22 +287,35 @@ def _list_container_steps(
     executable = _SERVERS.get(system.name) or system.unit or system.process
     supervisions = [supervision for _, supervision in deployment.supervisions_of(executable)]
     targets = _list_supervised(programs)
-    for syntax, (place, line) in _RESTART_POLICIES.items():
-        marks = [
-            each.line.mark
-            for each in supervisions
-            if each.syntax == syntax and (each.delay is None or each.start_at_boot != "always")
-        ]
-        if marks:
-            where = place.format(_format_marks(marks))
-            text = f"{where}; needs new containers. Docker chooses the delay"
-            yield Step(text, (line,), PurePath(marks[0].source).name, targets=targets)
+    lacking = [each for each in supervisions if not each.delay or each.start_at_boot != "always"]
+    for syntax, is_podman in product(_RESTART_POLICIES, (False, True)):
+        own = (each for each in lacking if each.syntax == syntax and each.is_podman == is_podman)
+        if marks := [each.line.mark for each in own]:
+            yield from _write_policy(syntax, marks, targets, is_podman=is_podman)
 
     marks = [each.line.mark for each in supervisions if each.is_swarm]
     if marks and restarts:
         text = f"under deploy.restart_policy of the services at {_format_marks(marks)}; for Swarm"
         line = f"delay: {_format_restart(change.new, ('restart',))}"
         yield Step(text, (line,), PurePath(marks[0].source).name, targets=targets)
+
+
+def _write_policy(
+    syntax: str, marks: Sequence[Mark], targets: frozenset[Target], *, is_podman: bool
+) -> Iterator[Step]:
+    """Yield the line that makes an engine start some containers after a crash and at boot."""
+    place, line = _RESTART_POLICIES[syntax]
+    engine = "Podman" if is_podman else "Docker"
+    policy = "always" if is_podman else "unless-stopped"
+
+    text = f"{place.format(_format_marks(marks))}; needs new containers. {engine} chooses the delay"
+    yield Step(text, (line.format(policy),), PurePath(marks[0].source).name, targets=targets)
+
+    if is_podman:
+        precaution = "with Podman, use the policy always, and enable podman-restart.service"
+        yield require(_PODMAN_SERVICE, precaution=precaution)
+    elif syntax in ("compose", "deploy"):  # Either engine runs these files.
+        yield Step(f"with Podman, the policy must be always, and {_PODMAN_SERVICE}")
 
 
 def _format_marks(marks: Iterable[Mark]) -> str:

@@ -4,7 +4,7 @@ Sources: systemd.service(5), systemd.kill(5), systemd.time(7) and systemd.unit(5
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -27,13 +27,17 @@ from sengu.experiments.config_files.assembly.units import (
     restarts_itself,
 )
 from sengu.experiments.config_files.base.directives import Directive
-from sengu.experiments.config_files.base.supervision import Supervision
+from sengu.experiments.config_files.base.supervision import EXITS_WITH_ZERO, Supervision
 
 _RESTARTS_AFTER_KILL: Final = {
     **dict.fromkeys(("always", "on-failure", "on-abnormal", "on-abort"), True),
     **dict.fromkeys(("no", "on-success", "on-watchdog"), False),
 }
 """Whether each value of ``Restart=`` restarts a killed program (table 1 of systemd.service(5))."""
+
+_KILLED: Final = frozenset({"SIGKILL", "KILL"})
+_ZERO: Final = frozenset({"0", "SUCCESS"})
+"""The spellings of two exit statuses in options such as ``RestartForceExitStatus=``."""
 
 _KILLS_CHILDREN: Final = {"control-group": True, "mixed": True, "process": False, "none": False}
 
@@ -119,27 +123,39 @@ def _read_restart(unit: Config, program: str) -> Supervision:
         return add_sleeps(_read_delay(supervision.assume_restart(), service), service)
 
     engine_policy = _POLICY.search(service.text("execstart"))
-    if engine_policy and is_restarting_policy(engine_policy[1]):
+    if engine_policy and is_restarting_policy(engine_policy[1], program):
         policy = f"restart policy {engine_policy[1]}"
         line = service.section("execstart")
-        return Supervision(program, "docker run", line, policy, delay=DOCKER_DELAY)
+        engine = _ENGINE.search(line.value)
+        is_podman = engine is not None and engine[0].startswith("podman")
+        return Supervision(
+            program, "docker run", line, policy, delay=DOCKER_DELAY, is_podman=is_podman
+        )
     if not _restarts_after_kill(service):
         return supervision
+    if program in EXITS_WITH_ZERO and not _restarts_after(service, _ZERO, is_success=True):
+        return replace(supervision, policy=f"{policy}, but it exits with 0 after an error")
     return add_sleeps(_read_delay(replace(supervision, delay=_DEFAULT_DELAY), service), service)
 
 
 def _restarts_after_kill(service: Directive) -> bool:
-    def lists_kill(option: str) -> bool:
-        return not {"SIGKILL", "KILL"}.isdisjoint(" ".join(service.values(option)).split())
+    is_success = _lists_status(service, "successexitstatus", _KILLED)
+    return _restarts_after(service, _KILLED, is_success=is_success)
+
+
+def _restarts_after(service: Directive, status: Set[str], *, is_success: bool) -> bool:
+    """Return whether a unit restarts after a kill or an exit that counts as a success."""
+    if _lists_status(service, "restartpreventexitstatus", status):
+        return False
+    if _lists_status(service, "restartforceexitstatus", status):
+        return True
 
     policy = service.text("restart") or "no"
-    if lists_kill("restartpreventexitstatus"):
-        return False
-    if lists_kill("restartforceexitstatus"):
-        return True
-    if lists_kill("successexitstatus"):
-        return policy in ("always", "on-success")
-    return _RESTARTS_AFTER_KILL[policy]
+    return policy in ("always", "on-success") if is_success else _RESTARTS_AFTER_KILL[policy]
+
+
+def _lists_status(service: Directive, option: str, status: Set[str]) -> bool:
+    return not status.isdisjoint(" ".join(service.values(option)).split())
 
 
 def _read_delay(supervision: Supervision, service: Directive) -> Supervision:

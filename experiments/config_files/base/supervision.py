@@ -5,7 +5,7 @@ and the printed steps read nothing else about a supervisor.
 """
 
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Literal, Self
+from typing import TYPE_CHECKING, Final, Literal, Self
 
 from sengu.experiments.config_files.base.directives import Directive
 from sengu.experiments.spec.errors import Mark
@@ -18,6 +18,12 @@ if TYPE_CHECKING:
 Syntax = Literal["unit", "compose", "deploy", "docker run", "ansible", "pod"]
 """The source of a policy: ``Restart=``, Compose's ``restart`` or ``deploy.restart_policy``,
 ``--restart``, an Ansible module for containers, or a manifest.
+"""
+
+EXITS_WITH_ZERO: Final = ("mysqlfailover",)
+"""The programs that exit with 0 after an error, so that ``on-failure`` does not restart them.
+
+Source: ``auto_failover_as_daemon`` in ``rpl_admin.py`` of MySQL Utilities 1.6.5.
 """
 
 
@@ -34,6 +40,7 @@ class Supervision:
         delay_line: the line that sets this delay, if any.
         is_assumed: whether the files leave the delay open, so that it is the usual one.
         is_swarm: whether Swarm runs the container, and so honours a delay.
+        is_podman: whether Podman is known to run the container.
         start_at_boot: the boots after which the program starts.
         boot_line: the line that keeps it from starting at boot, unless that is ``line``.
         kill_line: the line because of which its children die with it; None if they survive.
@@ -48,6 +55,7 @@ class Supervision:
     delay_line: Directive | None = None
     is_assumed: bool = False
     is_swarm: bool = False
+    is_podman: bool = False
     start_at_boot: BootPolicy = "always"
     boot_line: Directive | None = None
     kill_line: Directive | None = None

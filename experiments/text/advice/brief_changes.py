@@ -10,7 +10,7 @@ from sengu.experiments.config_files.assembly.lint import RULES
 from sengu.experiments.config_files.base.instructions import list_precautions
 from sengu.experiments.display.fields import Field, format_fields, format_heading
 from sengu.experiments.display.rendering import Verbatim, width
-from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
+from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first, pluralise
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.text.advice.brief_findings import name_findings
 from sengu.experiments.text.advice.proposals import (
@@ -163,6 +163,8 @@ def _format_proposal(proposal: Proposal, mark: str, plan: AdvicePlan) -> Iterato
     remarks = [reason] if reason else []
     if needs := list(_list_needs(proposal)):
         remarks.append(f"needs {join_words(needs)}")
+    if further := sum(len(action.further_options) for action in remedy.change.actions):
+        remarks.append(f"--all has {pluralise(further, 'more option')}")
     if remarks:
         text += f" ({'; '.join(remarks)})"
     field = Field(label + mark, [f"{text}."])

@@ -29,20 +29,15 @@ class HookSetting(NamedTuple):
         return f"{self.block}.{self.key}={f'[{actions}]' if list_actions(self.value) else actions}"
 
 
-def propose_power_off(
-    store: str, hook: HookSetting, spec: FencingSpec, needs: tuple[str, ...] = ()
-) -> Iterator[ProposedChange]:
-    """Propose powering off the old master out of band, or else the two answers to its failure.
-
-    ``needs`` has the manager's own settings without which that is unsafe.
-    """
+def propose_power_off(store: str, hook: HookSetting, spec: FencingSpec) -> Iterator[ProposedChange]:
+    """Propose powering off the old master out of band, or else the two answers to its failure."""
     is_present, options = POWER_OFF in list_actions(hook.value), f"{hook.block}.fencing"
     if not is_present or spec.power_control == "in-band":
         added = () if is_present else (hook.prepend(POWER_OFF),)
         manager, _, _ = hook.block.partition(".")
         yield ProposedChange(
             f"Fence the old master of {store}: power it off out of band in {hook.key}",
-            (*added, f"{options}.power-control=out-of-band", *needs),
+            (*added, f"{options}.power-control=out-of-band"),
             "split brain",
             note="this needs a management network (IPMI) or a cloud API that works during a "
             "partition. An operator must power the host on again, with its server read-only",

@@ -12,6 +12,7 @@ from sengu.experiments.commands.assess.export import export_step
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.advice.proposals import describe_steps
+from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
 
 
@@ -63,6 +64,17 @@ def test_the_screen_marks_the_main_steps_in_their_order() -> None:
         "3  Set option 3.",
         "4* Set option 4 (for step 2).",
     ]
+
+
+def test_the_screen_counts_the_options_that_a_step_does_not_name() -> None:
+    """If this fails, a reader would take the sentence for the whole step."""
+    first = ProposedChange("Add Sentinels", ("a=1",), further_options=("quorum", "restart"))
+    second = ProposedChange("Add a script", ("b=1",), further_options=("fall",))
+    change = combine(first, second)
+    plan = AdvicePlan((PlanStep(Remedy(change), change.settings, example=None),))
+
+    screen = render_text(format_advice(plan, verdict=None))
+    assert "1  Add Sentinels; add a script (--all has 3 more options)." in screen
 
 
 @pytest.mark.parametrize(("count", "reason"), [(5, " (for a faster failover)"), (6, "")])

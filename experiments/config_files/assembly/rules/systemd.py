@@ -7,7 +7,8 @@ from sengu.experiments.config_files.assembly.programs import SYSTEMD
 from sengu.experiments.config_files.assembly.unit_supervision import list_dependencies
 from sengu.experiments.config_files.base.findings import Breach, rule
 from sengu.experiments.config_files.base.formats.unit_files import IGNORED
-from sengu.experiments.config_files.programs.mysqlfailover.instructions import RENDERER
+from sengu.experiments.config_files.base.supervision import EXITS_WITH_ZERO
+from sengu.experiments.config_files.programs.mysqlfailover.instructions import FOREGROUND_WARNING
 from sengu.experiments.config_files.programs.sentinel.rules import find_servers_without_persistence
 
 
@@ -31,11 +32,11 @@ def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
         if program == "redis-server" and find_servers_without_persistence(deployment):
             continue
 
-        warnings = (RENDERER.warnings["restart"],) if program == "mysqlfailover" else ()
+        warnings = (FOREGROUND_WARNING,) if program == "mysqlfailover" else ()
         yield Breach(
             mark=supervision.line.mark,
             values=f"{program}: {supervision.policy}",
-            instead="Restart=on-failure",
+            instead="Restart=always" if program in EXITS_WITH_ZERO else "Restart=on-failure",
             warnings=warnings,
         )
 

@@ -131,6 +131,8 @@ class MySqlRenderer(Renderer):
             return f"super_read_only (read_only in MariaDB) to {self.value((key,), value)}"
         if find_plugin_side(key):
             return phrase_in_words(key.removeprefix("rpl-"), value)
+        if (key,) == _NET_TIMEOUT:  # Otherwise an idle source times out.
+            return f"{super().phrase(key, value, version)} (and the heartbeat period to half of it)"
         return super().phrase(key, value, version)
 
     def find_version(self, deployment: Deployment) -> str:

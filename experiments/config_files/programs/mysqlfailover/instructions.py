@@ -39,6 +39,12 @@ _WITH_VALUE: Final[Mapping[str, object]] = {
 }
 """The switches of a design that take a value on the command line."""
 
+# Source: ``_wait_for_interval`` in ``failover_console.py``, and ``start`` in ``daemon.py``.
+FOREGROUND_WARNING: Final = (
+    "a supervisor needs --daemon=nodetach, and no Type=forking: a console dies without a terminal, "
+    "and a stale pid file blocks --daemon=start"
+)
+
 
 class _MysqlFailoverRenderer(Renderer):
     file = "the command of mysqlfailover"
@@ -58,18 +64,13 @@ class _MysqlFailoverRenderer(Renderer):
         "slaves": "mysqlfailover runs with all replicas in --slaves. That " + activation,
         "ping-answered": "ICMP echo is {value} between mysqlfailover and the servers",
     }
-    warnings: ClassVar = {
-        "restart": "a stale pid file blocks --daemon=start, so use PIDFile= or --daemon=nodetach"
-    }
-    precautions: ClassVar = {
-        "restart": "if it runs as a daemon, use --daemon=nodetach, or a stale pid file blocks the "
-        "restart"
-    }
 
     def name(self, path: Path, version: str = "") -> str:
         return f"--{path[-1]}"
 
     def steps(self, change: BlockChange) -> Iterator[Step]:
+        yield from _prepare_daemon(change)
+
         sysctls, others = change.split(*_SYSCTLS)
         if sysctls:
             yield from _write_sysctls(change._replace(values=sysctls))
@@ -97,8 +98,6 @@ class _MysqlFailoverRenderer(Renderer):
         if dropped:
             names = " and ".join(map(self.name, dropped))
             yield Step(f"remove {names} from {self.file}; {self.activation}")
-        if ("daemon",) in kept:
-            yield Step("without --log, the daemon does not start")
         if kept:
             yield from super().write(change._replace(values=kept))
 
@@ -157,6 +156,34 @@ class _MysqlFailoverRenderer(Renderer):
         yield from super().write(change._replace(values={("exec-fail-check",): script}))
         if change.deployment:  # The files do not show the tool's version.
             yield Step("--exec-fail-check needs mysqlfailover 1.6.2 or later; 1.5.3 never runs it")
+
+
+def _prepare_daemon(change: BlockChange) -> Iterator[Step]:
+    """Yield what must change around the tool before it starts as another kind of daemon."""
+    old, new = change.old, change.new
+    gains_supervisor = new.restart is not None and not (old and old.restart)
+    if gains_supervisor and new.daemon != "nodetach":
+        yield warn(FOREGROUND_WARNING)
+
+    if old is None or old.daemon == new.daemon:
+        return
+    if not old.daemon:
+        yield warn("without --log, the daemon does not start", "its command needs --log too")
+    if new.daemon != "nodetach":
+        return
+
+    if old.is_detached:
+        yield warn(
+            "the command no longer returns, and writes no pid file. A script must start it in the "
+            f"background, and --daemon=stop no longer ends it. End the old daemon with {SIGNAL}, "
+            "since SIGTERM can stop the replication",
+            precaution=f"remove any Type=forking from its unit, and end it with {SIGNAL}",
+        )
+    text = (
+        f"if systemd starts it, in its unit {change.where} (systemctl edit mysqlfailover), before "
+        "the restart. With Type=forking, systemd ends it after the start timeout"
+    )
+    yield Step(text, ("[Service]", "Type=simple", "PIDFile="), "mysqlfailover.service")
 
 
 def _write_sysctls(change: BlockChange) -> Iterator[Step]:

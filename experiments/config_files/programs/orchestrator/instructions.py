@@ -21,10 +21,18 @@ from sengu.experiments.config_files.base.instructions import (
     require,
     warn,
 )
+from sengu.experiments.config_files.programs.mysql.dialect import Dialect
 from sengu.models.base.fencing.names import FENCING_ACTIONS
 lazy from sengu.experiments.config_files.base.differences import Difference
 
-_MANUAL: Final = "https://github.com/openark/orchestrator/blob/master/docs"
+_MANUAL: Final = "https://github.com/percona/orchestrator/blob/master/docs"
+
+# The original, openark/orchestrator, is archived, and needs SHOW SLAVE STATUS, which 8.4 lacks.
+# Sources: DISTMYSQL-440 in Percona's history, and github.com/ProxySQL/orchestrator/issues/120.
+_FOR_MYSQL: Final = "Percona's Orchestrator 3.2.6-15 or later"
+_FOR_MARIADB: Final = "ProxySQL's Orchestrator 4.32.0 or later"
+_MARIADB_MANUAL: Final = "https://github.com/ProxySQL/orchestrator/blob/master/docs"
+
 _HOOKS_MANUAL: Final = f"{_MANUAL}/configuration-recovery.md#hooks"
 _HOOKS: Final = {
     "pre-failover-processes": "PreFailoverProcesses",
@@ -85,6 +93,9 @@ class _OrchestratorRenderer(Renderer):
             return json.dumps(["*"] if value else [])
         return super().value(path, value)
 
+    def predates(self, change: BlockChange, release: str) -> bool | None:
+        return False if change.is_new else super().predates(change, release)
+
     def list_drift_warnings(self, difference: Difference, deployment: Deployment) -> Iterator[str]:
         yield from super().list_drift_warnings(difference, deployment)
         if (difference.key,) == _FILTERS:
@@ -124,17 +135,43 @@ class _OrchestratorRenderer(Renderer):
 
     def change_members(self, change: BlockChange) -> Iterator[Step]:
         if change.is_new:
-            yield require(
-                f"Orchestrator runs {change.where}, and has discovered the master. It does not "
-                "move clients: they must find the new master",
-                f"{_MANUAL}/install.md",
-                targets=change.member_targets,
-            )
+            yield from _describe_installation(change)
         else:
             yield from super().change_members(change)
 
     def format_lines(self, change: BlockChange) -> tuple[str, ...]:
         return format_json({name: json.loads(text) for name, text in self.spell(change).items()})
+
+
+def _describe_installation(change: BlockChange) -> Iterator[Step]:
+    """Yield a maintained release that reads the servers, and the protection of its API."""
+    servers = change.design.mysql[change.name]
+    dialect = Dialect(change._replace(new=servers, version=servers.version))
+    release = _FOR_MARIADB if dialect.is_mariadb else _FOR_MYSQL
+    manual = _MARIADB_MANUAL if dialect.is_mariadb else _MANUAL
+
+    yield require(
+        f"{release} runs {change.where}, and has discovered the master. It does not move clients: "
+        "they must find the new master",
+        f"{manual}/install.md",
+        precaution=f"install {release}",
+        targets=change.member_targets,
+    )
+    if dialect.may_be_mariadb:
+        yield Step(f"for MariaDB, install {_FOR_MARIADB} instead: {_MARIADB_MANUAL}/install.md")
+
+    # Source: ``ListenAddress`` and ``AuthenticationMethod`` in ``config.go``, ``httpbase.go``, and
+    # ``go/raft/http_client.go``, with which a node calls the leader.
+    yield warn(
+        "by default, Orchestrator's API listens on all addresses, and lets anyone start a failover",
+        precaution="set its AuthenticationMethod, or anyone can start a failover",
+    )
+    yield require(
+        'each Orchestrator has "AuthenticationMethod": "basic" from its first start, with the same '
+        "HTTPAuthUser and HTTPAuthPassword; orchestrator-client takes them from "
+        "ORCHESTRATOR_AUTH_USER and ORCHESTRATOR_AUTH_PASSWORD",
+        f"{manual}/security.md",
+    )
 
 
 def _describe_election(change: BlockChange) -> Step:

@@ -69,7 +69,7 @@ def test_a_plan_arms_a_restarted_manager_without_an_annual_gain(design, setting)
 
 @pytest.mark.parametrize("force", ["no", "yes"])
 def test_no_change_leaves_a_monitor_in_the_foreground_without_force(force):
-    """“Remove --daemon” would make every reboot disarm the failover."""
+    """Every reboot would disarm the failover, or a console would die without a terminal."""
     options = ["mysqlfailover.monitor.daemon=yes", f"mysqlfailover.monitor.force={force}"]
     design = Design.of(MONITORED, options)
 
@@ -79,5 +79,6 @@ def test_no_change_leaves_a_monitor_in_the_foreground_without_force(force):
         for change in changes
         if any(override.key in ("daemon", "force") for override in change.overrides)
     ]
-    assert any(not monitor.daemon for monitor in monitors)
+    assert any(monitor.daemon == "nodetach" for monitor in monitors)
+    assert all(monitor.daemon for monitor in monitors)
     assert all(monitor.force for monitor in monitors)

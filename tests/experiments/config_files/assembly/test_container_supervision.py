@@ -294,4 +294,30 @@ def test_the_step_for_a_supervisor_is_a_restart_policy(create, argument, line, t
     steps = list_steps(before.spec, after, read_deployment([folder]))
 
     assert after.redis["kv"].start_at_boot == "always"
-    assert [step.lines for step in steps] == [(line,)]
+    assert [step.lines for step in steps if step.lines] == [(line,)]
+    assert ("podman-restart.service" in steps[-1].text) == (create is project)
+
+
+@pytest.mark.parametrize(
+    ("policy", "start_at_boot"),
+    [("always", "always"), ("unless-stopped", "never"), ("on-failure", "never")],
+)
+def test_podman_starts_only_always_at_boot(policy, start_at_boot, tmp_path: Path) -> None:
+    """If this fails, containers that stay stopped after a reboot would seem to return."""
+    redis = design_of(script(tmp_path, f"podman run -d --restart {policy}")).redis["kv"]
+    assert (redis.restart.mean_s, redis.start_at_boot) == (0.1, start_at_boot)
+
+
+@pytest.mark.parametrize("option", ["", "--restart unless-stopped"])
+def test_the_step_for_podman_starts_a_container_at_boot(option: str, tmp_path: Path) -> None:
+    """If this fails, a reboot of each host in turn would leave users down after the step."""
+    folder = script(tmp_path / "before", f"podman run -d {option}")
+    before = sengu.parse_design(sengu.draft(folder))
+    (change,) = propose_supervisor(before.spec, REDIS)
+    after = Design.of(before, change.settings).spec
+    policy, service = list_steps(before.spec, after, read_deployment([folder]))
+
+    assert policy.lines == ("--restart always",)
+    assert "enable podman-restart.service" in service.precaution
+    followed = script(tmp_path / "after", f"podman run -d {policy.lines[0]}")
+    assert design_of(followed).redis["kv"].start_at_boot == "always"

@@ -1,6 +1,7 @@
 """The printed lines suit the real program and its version, not only the simulated one."""
 
 import json
+import re
 import shutil
 from collections.abc import Mapping
 from pathlib import Path
@@ -13,6 +14,7 @@ from sengu.experiments.config_files.assembly.deployment import Deployment
 from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.config_files.programs.orchestrator.rules import replicas_notice_late
+from sengu.models.mysql.system import MYSQL, propose_orchestrator
 from tests.validation.advice.trial import parse_files
 from tests.validation.fixes import mysql_versions
 from tests.validation.fixes.deployments import DEPLOYMENTS, mysql_pair
@@ -30,6 +32,28 @@ def print_for_files(files: Mapping[str, str], version: str, *settings: str) -> l
     deployment = Deployment(parse_files(files), {}, versions)
     before = Design(draft_document(deployment, "files", "files"))
     return format_steps(list_steps(before.spec, Design.of(before, settings).spec, deployment))
+
+
+@pytest.mark.parametrize(
+    ("version", "release", "owner"),
+    [
+        ("mysql=8.4.5", "Percona's Orchestrator 3.2.6-15", "percona"),
+        ("mysql=5.7.44", "Percona's Orchestrator 3.2.6-15", "percona"),
+        ("mariadb=10.11.19", "ProxySQL's Orchestrator 4.32.0", "ProxySQL"),
+    ],
+)
+def test_a_new_orchestrator_reads_the_servers(version: str, release: str, owner: str) -> None:
+    """If this fails, the step would install a release that cannot discover the master."""
+    files = DEPLOYMENTS["mysql-semi-sync"].texts
+    design = Design(draft_document(Deployment(parse_files(files), {}, {}), "files", "files"))
+    (change,) = propose_orchestrator(design.spec, MYSQL)
+    text = "\n".join(print_for_files(files, version, *change.settings))
+
+    assert re.findall(r"\w+'s Orchestrator [\d.-]+", text) == [release]
+    assert f"github.com/{owner}/orchestrator/blob/master/docs/install.md" in text
+    assert "openark" not in text
+    assert "3.2.5" not in text
+    assert '"AuthenticationMethod": "basic"' in text
 
 
 def without_comments(lines: list[str]) -> list[str]:
