@@ -8,6 +8,7 @@ from sengu.experiments.advice.effects.credit import Credit, credit_steps
 from sengu.experiments.advice.effects.missing_failover import explain_missing_failover
 from sengu.experiments.advice.effects.residual import RemainingCost, Residual, find_residual
 from sengu.experiments.advice.effects.rises import AnnualRise
+from sengu.experiments.advice.forbidden_plan import find_forbidding_constraints
 from sengu.experiments.advice.plan import (
     CLOSING,
     SEARCH_STAGES,
@@ -167,7 +168,9 @@ def _make_plan(
     with evaluator.reporter.stage(CLOSING):
         plan = replace(plan, missing_failover=explain_missing_failover(evaluator, plan.settings))
     if not plan.steps:
-        return replace(plan, errors=list_remaining_errors(evaluator, ()))
+        errors = list_remaining_errors(evaluator, ())
+        forbidden_by = find_forbidding_constraints(evaluator, year)
+        return replace(plan, errors=errors, forbidden_by=forbidden_by)
 
     with evaluator.reporter.stage(CLOSING):
         if year:

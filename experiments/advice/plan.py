@@ -72,6 +72,7 @@ class AdvicePlan:
         credits: what the steps do to each finding, by its number from 1.
         residual: what can still go wrong after all steps; None until they are confirmed.
         errors: the errors of `sengu check` if there is no step; otherwise ``residual`` has them.
+        forbidden_by: if there is no step, the constraints that rule out those that would help.
         missing_failover: why the death of a master stays fatal, if no safe failover is allowed.
         vetoes: the changes that were ranked first, but then rejected.
         free: the plan without purchases, if the steps buy something and a harm falls without.
@@ -85,6 +86,7 @@ class AdvicePlan:
     credits: Mapping[int, Credit] = field(default_factory=dict)
     residual: Residual | None = None
     errors: tuple[RemainingError, ...] = ()
+    forbidden_by: tuple[str, ...] = ()
     missing_failover: MissingFailover | None = None
     vetoes: tuple[Veto, ...] = ()
     free: FreePlan | None = None

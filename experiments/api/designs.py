@@ -48,7 +48,7 @@ from sengu.models.application.routes import list_routes
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base import local_shell
 from sengu.models.base.attribute_hints import hint_attributes
-from sengu.models.base.spec.base import StrictModel
+from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import printable
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.models.base.spec.shapes import known_keys
@@ -137,7 +137,7 @@ class Loaded[M: StrictModel](Exclusive):
             return source
         return cls(source._document, [*source._overrides, *settings], source.name)
 
-    def error_at(self, path: Sequence[str], message: str) -> SpecError:
+    def error_at(self, path: Sequence[str | int], message: str) -> SpecError:
         """Return an error that points to where a key was set, in the file or in an override."""
         return locate(self.whole(), path).mark.error(message)
 
@@ -255,6 +255,7 @@ class Loaded[M: StrictModel](Exclusive):
     "deployment",
     "draft_arguments",
     "remarks",
+    "require_constraints",
     "require_service",
 )
 @hint_attributes("designs", _VALUE_HINTS | _DESIGN_HINTS)
@@ -371,6 +372,15 @@ class Design(Loaded[DesignSpec]):
         if failure := failure_without_faults(self.spec):
             message = f"{self.name} is down without any fault: {failure.reason}"
             raise self.error_at(failure.path, message)
+        return self
+
+    def require_constraints(self) -> Self:
+        """Return this design; raise SpecError if a path in ``keep`` can protect nothing."""
+        try:
+            if self.spec.constraints is not None:
+                self.spec.constraints.check_protection(self.spec)
+        except FieldError as error:
+            raise self.error_at(error.path, str(error)) from None
         return self
 
     def remarks(self) -> Iterator[str]:

@@ -39,6 +39,9 @@ type OnUpdate = Callable[[Assessment], object]
 
 def assess_design(request: AssessmentRequest, on_update: OnUpdate = lambda _: None) -> Assessment:
     """Return the whole assessment. It is simulated only if the cache lacks it."""
+    if not request.no_fixes:
+        request.design.require_constraints()
+
     with share_workers():
         shelf = find_shelf(request)
         try:
@@ -135,6 +138,7 @@ def advise_in_full(
     assessment: Assessment, on_update: OnUpdate = lambda _: None, *, with_alternative: bool = False
 ) -> Assessment:
     """Add the steps for a page, whose annual figures are those of `sengu.run`."""
+    assessment.request.design.require_constraints()
     evaluator = assessment.evaluator
     findings = assessment.findings
 

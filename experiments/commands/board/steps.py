@@ -8,6 +8,7 @@ from sengu.experiments.text.advice.brief_changes import describe_open_findings, 
 from sengu.experiments.text.advice.brief_outlook import list_outlook
 from sengu.experiments.text.advice.proposals import (
     Proposal,
+    describe_empty_plan,
     describe_steps,
     list_free_steps,
 )
@@ -32,6 +33,8 @@ def serialise_plan(plan: AdvicePlan, outlook: Outlook | None = None) -> dict[str
     ]
 
     remarks = []
+    if outlook and not steps:
+        remarks.append(describe_empty_plan(plan))
     if plan.free:
         remarks.append(plan.free.text)
         if not plan.free.omitted:

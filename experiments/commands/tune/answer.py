@@ -109,7 +109,7 @@ def tune_timeouts(
     """Search for the best timeouts; the result for the current values is printed first."""
     design = design_input.design
     refuse_large_design(design.name, design.spec)
-    design.require_service()
+    design.require_service().require_constraints()
     timeouts = _select_timeouts(design_input, _list_varied(vary), as_list(keep))
     bounds = dict(_parse_bounds(at_most))
     current_values = tuple(timeout.today for timeout in timeouts)

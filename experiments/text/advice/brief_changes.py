@@ -16,6 +16,7 @@ from sengu.experiments.text.advice.brief_findings import name_findings
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     count_purchases,
+    describe_empty_plan,
     describe_steps,
     find_open_findings,
 )
@@ -47,9 +48,9 @@ def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
             yield from _format_proposal(step, mark, plan)
         if plan.free:
             yield plan.free.text if plan.free.omitted else f"{plan.free.text} --all lists it."
-    elif plan.findings or plan.errors:
+    elif plan.findings or plan.errors or plan.forbidden_by:
         yield ""
-        yield f"No {'further change' if verdict.errors else 'change'} is recommended."
+        yield describe_empty_plan(plan, "No further change" if verdict.errors else "No change")
 
     if plan.residual:
         yield from describe_open_findings(plan)

@@ -214,8 +214,21 @@ def find_open_findings(plan: AdvicePlan) -> OpenFindings:
     )
 
 
+def describe_empty_plan(plan: AdvicePlan, subject: str = "No change") -> str:
+    """Return the sentence for a plan without steps, with the constraints that are the reason."""
+    if not plan.forbidden_by:
+        return f"{subject} is recommended."
+
+    constraints = join_words([f"“{constraint}”" for constraint in plan.forbidden_by])
+    verb = "forbids" if len(plan.forbidden_by) == 1 else "forbid"
+    return f"{subject} is recommended: {constraints} {verb} what would help."
+
+
 def describe_unfixed(plan: AdvicePlan) -> Iterator[str]:
     """Yield sentences on the `OpenFindings`."""
+    if plan.forbidden_by:
+        yield describe_empty_plan(plan)
+
     left = find_open_findings(plan)
     if left.reduced_jointly:
         yield f"Together, the steps reduce finding {_join_numbers(left.reduced_jointly)}."
@@ -227,7 +240,7 @@ def describe_unfixed(plan: AdvicePlan) -> Iterator[str]:
     numbers = _join_numbers(left.unfixed, "or")
     if plan.steps:
         yield f"No step {'reduces' if left.persists else 'clearly reduces'} finding {numbers}."
-    else:
+    elif not plan.forbidden_by:
         yield f"No change worth making was found for finding {numbers}."
 
 

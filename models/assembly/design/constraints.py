@@ -4,16 +4,14 @@ They are tested on a changed design, so it does not matter where a change was pr
 """
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, ClassVar, NamedTuple, Self
+from typing import TYPE_CHECKING, ClassVar, Self
 
 from pydantic import Field
 
+from sengu.models.assembly.design.kept_paths import Kept, check_spelling, resolve_path
 from sengu.models.base.fencing.names import POWER_OFF, list_actions
 from sengu.models.base.spec.base import FieldError, StrictModel, YesNo
-from sengu.models.base.spec.blocks import iter_blocks, listed
-from sengu.models.base.spec.quantities import file_key, format_value
-from sengu.models.base.spec.shapes import Shape, child_shape, is_table, known_key, known_keys
-from sengu.sim.suggestions import did_you_mean
+from sengu.models.base.spec.blocks import iter_blocks
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -32,6 +30,7 @@ class ConstraintsSpec(StrictModel):
     keep: tuple[str, ...] = Field(default=(), examples=[["hosts"]])
     """The paths of settings or whole blocks that must not change, as for `--set`. The file may omit
     them: `redis.shop.appendonly` keeps the default, and `orchestrator` forbids adding that program.
+    A host's name selects its setting or place: `redis.a.appendonly`, `sentinel.shop.processes.c`.
     """
 
     def without_purchases(self) -> Self:
@@ -48,7 +47,7 @@ class ConstraintsSpec(StrictModel):
             yield "power-control: no"
 
         for path in self.keep:
-            if _find_setting(before, path).value != _find_setting(after, path).value:
+            if any(kept.read(before) != kept.read(after) for kept in _list_kept(before, path)):
                 yield f"keep: {path}"
 
     def count_left(self, before: DesignSpec, after: DesignSpec) -> dict[str, int]:
@@ -62,17 +61,35 @@ class ConstraintsSpec(StrictModel):
 
     def keeps(self, design: DesignSpec, keys: Sequence[str]) -> bool:
         """Return whether the setting with these keys, or a block around it, must not change."""
-        setting = _find_setting(design, ".".join(keys)).keys
-        kept = (_find_setting(design, path).keys for path in self.keep)
-        return any(setting[: len(parents)] == parents for parents in kept)
+        kept = (each for path in self.keep for each in _list_kept(design, path))
+        return any(each.covers(design, ".".join(keys)) for each in kept)
 
     def check_paths(self, design: DesignSpec) -> None:
         """Raise FieldError for a path in ``keep`` that no setting of the design could have."""
         for number, path in enumerate(self.keep):
             try:
-                _find_setting(design, path, is_checked=True)
+                check_spelling(design, path)
             except LookupError as error:
                 raise FieldError(("constraints", "keep", number), error.args[0]) from None
+
+    def check_protection(self, design: DesignSpec) -> None:
+        """Raise FieldError for a path in ``keep`` that can protect nothing.
+
+        Such a design is valid, but must get no advice.
+        """
+        for number, path in enumerate(self.keep):
+            try:
+                resolve_path(design, path)
+            except LookupError as error:
+                message = f"keep: {path} protects nothing: {error.args[0]}"
+                raise FieldError(("constraints", "keep", number), message) from None
+
+
+def _list_kept(design: DesignSpec, path: str) -> list[Kept]:
+    try:
+        return resolve_path(design, path)
+    except LookupError:  # `check_protection` reports it.
+        return []
 
 
 def _list_power_controls(design: DesignSpec) -> set[tuple[object, ...]]:
@@ -84,64 +101,3 @@ def _list_power_controls(design: DesignSpec) -> set[tuple[object, ...]]:
         if fencing is not None and any(POWER_OFF in list_actions(hook) for hook in hooks):
             controls.add((path, fencing.power_control))
     return controls
-
-
-class _Setting(NamedTuple):
-    """The canonical keys of a path, and its value; None if the design lacks its block."""
-
-    keys: list[str]
-    value: object
-
-
-def _find_setting(design: DesignSpec, path: str, *, is_checked: bool = False) -> _Setting:
-    """Return the setting or block at a path.
-
-    If ``is_checked``, raises LookupError for a key that is neither an option nor a known name.
-    """
-    value: object = design
-    shape: Shape = (type(design),)
-    parents: list[str] = []
-    words = path.split(".")
-
-    while words:
-        entries = _list_entries(value)
-        length = _count_words_of_key(words, entries)
-        key = known_key(".".join(words[:length]), shape)
-        if is_checked:
-            _check_key(key, parents, _list_valid_keys(design, shape, entries))
-
-        value = entries.get(key)
-        shape = child_shape(shape, key)
-        parents.append(key)
-        words = words[length:]
-    return _Setting(parents, value)
-
-
-def _list_entries(value: object) -> dict[str, object]:
-    if isinstance(value, StrictModel):
-        return {file_key(name): entry for name, entry in value}
-    return value if isinstance(value, dict) else {}
-
-
-def _count_words_of_key(words: Sequence[str], entries: dict[str, object]) -> int:
-    """Return the number of words that make up the next key, since a name may contain dots."""
-    lengths = range(len(words), 1, -1)
-    return next((length for length in lengths if ".".join(words[:length]) in entries), 1)
-
-
-def _list_valid_keys(design: DesignSpec, shape: Shape, entries: dict[str, object]) -> list[str]:
-    """Return the options of a block. A table may still get an entry for any store or host."""
-    if not is_table(shape):
-        return [*known_keys(shape)]
-    return [*dict.fromkeys((*entries, *design.used_stores, *design.hosts))]
-
-
-def _check_key(key: str, parents: Sequence[str], valid: Sequence[str]) -> None:
-    if key in valid:
-        return
-
-    place = f"under '{'.'.join(parents)}'" if parents else "in a design"
-    if not valid:
-        raise LookupError(f"no {format_value(key)} {place}, which is a single value")
-    hint = did_you_mean(key, valid) or f"; the keys are {listed(valid)}"
-    raise LookupError(f"no {format_value(key)} {place}{hint}")

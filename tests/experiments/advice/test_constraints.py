@@ -30,6 +30,15 @@ applications: {web: {instances: [web1, web2.lan], stores: [orders]}}
 MONITORED = PAIR.replace("[db1, db2]", "{master: db1, slaves: [db2], gtid-mode: yes}") + (
     "mysqlfailover: {monitor: {host: web1}}"
 )
+PATRONI = """
+hosts: {p1: east, p2: east, w: east}
+postgresql: {pg: [p1, p2]}
+patroni: {pg: {}}
+etcd: {members: [p1, p2, w]}
+applications: {web: [w]}
+"""
+INSTANCES = "applications.web.instances"
+PRIORITIES = "redis.shop.replica-priorities"
 FENCING = "mysqlfailover.monitor.exec-before=power-off-old-master"
 FAULTS = {
     "crash": {"fault": "down", "on": "hosts", "mtbf": "1y", "lasts": "30min"},
@@ -64,6 +73,30 @@ def make_evaluator(design):
         (PAIR, "keep: [orchestrator]", "orchestrator.orders={hosts: [web1]}", ["keep"]),
         (PAIR, "keep: [orchestrator.orders]", "orchestrator.orders={hosts: [web1]}", ["keep"]),
         (PAIR, "keep: [hosts.web2.lan.site]", "hosts.web2.lan.site=room-a", ["keep"]),
+        (SHOP, "keep: [redis.b.appendonly]", "redis.shop.appendonly=yes", ["keep"]),
+        (SHOP, "keep: [redis.b.appendonly]", "redis.shop.replicas=[b, c]", []),
+        (SHOP, "keep: [sentinel.c.quorum]", "sentinel.shop.quorum=3", ["keep"]),
+        (SHOP, "keep: [sentinel.shop.processes.c]", "sentinel.shop.processes=[a, b]", ["keep"]),
+        (SHOP, "keep: [sentinel.shop.processes.c]", "sentinel.shop.processes=[c, b]", []),
+        (SHOP, "keep: [sentinel.shop.processes.c]", "hosts.c.site=north", ["keep"]),
+        (SHOP, "keep: [sentinel.shop.processes.c]", "hosts.b.site=north", []),
+        (SHOP, "keep: [sentinel.shop.processes.c]", "sentinel.shop.quorum=3", []),
+        (SHOP, "keep: [applications.web.instances.a]", f"{INSTANCES}=[b, c]", ["keep"]),
+        (SHOP, "keep: [applications.web.instances.a]", f"{INSTANCES}=[a, c]", []),
+        (SHOP, "keep: [redis.shop.replicas.b]", "redis.shop.replicas=[c]", ["keep"]),
+        (SHOP, "keep: [redis.shop.replicas.b]", "redis.shop.replicas=[c, b]", []),
+        (SHOP, f"keep: [{PRIORITIES}.b]", f"{PRIORITIES}.b=0", ["keep"]),
+        (SHOP, f"keep: [{PRIORITIES}.b]", f"{PRIORITIES}.a=0", []),
+        (SHOP, "keep: [redis.b]", "redis.shop.appendonly=yes", ["keep"]),
+        (SHOP, "keep: [redis.b]", "redis.shop.replicas=[b, c]", []),
+        (SHOP, "keep: [redis.b]", f"{PRIORITIES}.a=0", []),
+        (SHOP, "keep: [redis.c]", "redis.shop.replicas=[b, c]", ["keep"]),
+        (SHOP, "keep: [redis.c]", "redis.shop.appendonly=yes", []),
+        (PATRONI, "keep: [patroni.p1]", "patroni.pg.ttl=60s", ["keep"]),
+        (PATRONI, "keep: [patroni.p1]", "hosts.p1.site=north", ["keep"]),
+        (PATRONI, "keep: [patroni.p1]", "hosts.p2.site=north", []),
+        (PAIR, "keep: [orchestrator.web2.lan]", "orchestrator.orders=[web2.lan]", ["keep"]),
+        (PAIR, "keep: [orchestrator.web2.lan]", "orchestrator.orders=[web1]", []),
         (MONITORED, "power-control: no", FENCING, ["power-control: no"]),
         (MONITORED, "power-control: no", "mysqlfailover.monitor.force=yes", []),
     ],
@@ -71,7 +104,7 @@ def make_evaluator(design):
 def test_a_change_breaks_only_its_constraints(text, constraints, setting, broken):
     """A plan would change a frozen setting, or lose a change that is allowed."""
     design = constrain(text, constraints)
-    changed = design.apply_change([setting]).spec
+    changed = design.require_constraints().apply_change([setting]).spec
 
     found = design.spec.constraints.list_broken(design.spec, changed)
     assert [each.partition(":")[0] if each.startswith("keep") else each for each in found] == broken
@@ -81,7 +114,9 @@ def test_a_change_breaks_only_its_constraints(text, constraints, setting, broken
     ("path", "message"),
     [
         ("redis.shop.apendonly", "under 'redis.shop'; did you mean 'appendonly'?"),
-        ("redis.shopp.appendonly", "under 'redis'; did you mean 'shop'?"),
+        ("redis.shopp.appendonly", "under 'redis'; did you mean 'redis.shop.appendonly'?"),
+        ("redis.appendonly", "under 'redis'; did you mean 'redis.shop.appendonly'?"),
+        ("redis.shopp", "under 'redis'; did you mean 'shop'?"),
         ("orchestator", "in a design; did you mean 'orchestrator'?"),
         ("consul.server", "under 'consul'; did you mean 'servers'?"),
         ("redis.shop.appendonly.yes", "which is a single value"),
@@ -92,6 +127,57 @@ def test_a_misspelt_path_is_an_error(path, message):
     with pytest.raises(sengu.SpecError) as caught:
         constrain(SHOP, f"keep: [hosts, {path}]")
     assert message in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("text", "path", "suggestion"),
+    [
+        (SHOP, "redis.c.appendonly", "did you mean 'redis.shop.appendonly'?"),
+        (SHOP, "hosts.shop", "the keys are a, b, c"),
+        (SHOP, "applications.shop.readiness-check", "'applications.web.readiness-check'?"),
+        (SHOP, "applications.web.stores.a", "the keys are shop"),
+        (SHOP, "patroni.a", "remove this path, or write 'patroni' alone"),
+        (SHOP, "orchestrator.shop", "remove this path"),
+        (MONITORED, "mysqlfailover.orders.force", "'mysqlfailover.monitor.force'?"),
+    ],
+)
+def test_a_path_that_protects_nothing_gets_a_suggestion(text, path, suggestion):
+    """A stored design would no longer open, or its team would trust a path without effect."""
+    design = constrain(text, f"keep: [hosts, {path}]")
+    with pytest.raises(sengu.SpecError, match=f"keep: {path} protects nothing") as caught:
+        design.require_constraints()
+
+    assert suggestion in str(caught.value)
+    assert design.text.splitlines()[caught.value.line - 1][caught.value.column - 1 :] == path + "]}"
+
+
+@pytest.mark.parametrize(
+    ("command", "stops"),
+    [([], True), (["tune"], True), (["faults"], True), (["check"], False), (["show"], False)],
+)
+def test_only_commands_that_recommend_stop_at_such_a_path(command, stops, tmp_path, capsys):
+    """The advice would change what its reader believes kept."""
+    file = tmp_path / "shop.yaml"
+    file.write_text(f"{SHOP}\nconstraints: {{keep: [redis.c.appendonly]}}\n")
+
+    options = ["--workers", "1"] if stops else []
+    code = main([*command, str(file), *options])
+    assert ("protects nothing" in capsys.readouterr().err, code == 2) == (stops, stops)
+
+
+def test_an_empty_plan_names_the_constraint_that_forbids_a_step():
+    """A team would not learn that lifting one constraint ends its split brain."""
+    text = MONITORED.replace("{host: web1}", "{host: web1, force: yes}")
+    frozen = "hosts, mysql, applications, orchestrator, consul, address"
+    options = ("host", "interval", "tcp-retries2", "tcp-syn-retries", "exec-after", "restart")
+    kept = ", ".join([frozen, *(f"mysqlfailover.monitor.{option}" for option in options)])
+    design = constrain(text, f"new-sites: 5, power-control: no, keep: [{kept}]")
+
+    assessment = sengu.assess(design, {"faults": {"crash": FAULTS["crash"]}}, workers=1)
+    assert not assessment.plan.steps
+    assert "power-control: no" in assessment.plan.forbidden_by
+    assert "new-sites: 5" not in assessment.plan.forbidden_by
+    assert "is recommended: “power-control: no”" in " ".join(str(assessment).split())
 
 
 def test_constraints_change_no_cached_incident_but_the_plan():
@@ -123,9 +209,10 @@ def test_a_manual_failover_has_a_reason(constraints, reason):
     assert reason in sentence
 
 
-def test_tune_leaves_a_kept_timeout():
+@pytest.mark.parametrize("path", ["shop", "c", "c.down-after-milliseconds"])
+def test_tune_leaves_a_kept_timeout(path):
     """The patch of `tune` would change a frozen setting."""
-    design = constrain(SHOP, "keep: [sentinel.shop]")
+    design = constrain(SHOP, f"keep: [sentinel.{path}]")
     with pytest.raises(ValueError, match="constraints keep down-after-milliseconds"):
         sengu.tune(design, vary="down-after-milliseconds", workers=1)
 

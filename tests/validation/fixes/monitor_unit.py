@@ -135,7 +135,7 @@ class Unit:
         if "(systemctl edit mysqlfailover)" in instruction.text:
             self.options |= dict(line.split("=", 1) for line in instruction.lines[1:])
         elif "needs a restart: end it with SIGKILL, delete any pid file" in instruction.text:
-            words = [*shlex.split(self.options["ExecStart"]), *shlex.split(*instruction.lines)]
+            words = shlex.split(" ".join([self.options["ExecStart"], *instruction.lines]))
             last_values = {word.partition("=")[0]: word for word in words}
             self.options["ExecStart"] = shlex.join(last_values.values())
 

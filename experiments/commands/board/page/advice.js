@@ -104,7 +104,6 @@ export function drawAdvice() {
     !is_final && row(make("progress", {}), progress, button("Stop", stop)),
     steps.some(isMarked) && hint("* marks the steps that matter most"),
     ...steps.map(renderStep),
-    is_final && !steps.length && make("p", {}, "No change is recommended."),
     year.length > 0 && renderYear(year),
     ...remarks.map((remark) => make("p", {}, joinUnits(remark))),
   );
