@@ -1,6 +1,7 @@
 """Describe the differences between two designs."""
 
 from collections.abc import Iterator, Mapping
+from itertools import starmap
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.phrases import join_words
@@ -10,6 +11,8 @@ from sengu.models.base.system import System
 
 _AMBIGUOUS_KEYS: Final = ("version", "restart", "mode", "interval", "of", "check")
 """Keys that are ambiguous without the name of their block."""
+
+_REMARKS: Final = ("title", "description", "provenance")
 
 Path = tuple[str, ...]
 
@@ -35,6 +38,23 @@ def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
         *_compare_programs(first, other),
         *_compare_options(first, other, brief=False),
     ]
+
+
+def list_goal_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
+    """List the sections of ``other`` that differ, and affect only the advice: its constraints."""
+    before, after = (resolved_tree(design, brief=True) for design in (first, other))
+    differences = []
+    for section in sorted(DESCRIPTIVE - {*_REMARKS}):
+        values = after.get(section) or {}
+        if values != (before.get(section) or {}):
+            listed = ", ".join(starmap(_format_goal, values.items()))
+            differences.append(f"{section}: {listed}" if values else f"no {section}")
+    return differences
+
+
+def _format_goal(key: str, value: Any) -> str:
+    is_zero = value == 0 and not isinstance(value, bool)
+    return f"{key} 0" if is_zero else f"{key}{_format_value(value)}"
 
 
 def list_settings(first: DesignSpec, other: DesignSpec) -> list[str]:

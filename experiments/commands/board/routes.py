@@ -42,7 +42,7 @@ from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.errors import SpecError
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.site_kinds import KINDS
-from sengu.experiments.text.design_differences import list_differences
+from sengu.experiments.text.design_differences import list_differences, list_goal_differences
 from sengu.experiments.text.outcomes.source_table import list_share_rows
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.commands.board.state import BoardState
@@ -103,8 +103,8 @@ def _handle_view(board: BoardState, body: Body, send: Send) -> None:
         describe_design(*board.parse(text))
         | {"text": text, "saved": text == board.saved, "file": board.file.name}
         | {
-            "changes": list_differences(before.spec, design.spec),
-            "own_changes": list_differences(board.design(board.original).spec, design.spec),
+            "changes": _list_changes(before.spec, design.spec),
+            "own_changes": _list_changes(board.design(board.original).spec, design.spec),
             "failed_edits": failed_edits,
             "diff": board.diff(before.text, text),
         }
@@ -112,6 +112,10 @@ def _handle_view(board: BoardState, body: Body, send: Send) -> None:
         | {"profile": board.select_profile(design).name}
         | {"site_kind": board.select_site_kind(design), "site_kinds": kinds}
     )
+
+
+def _list_changes(before: DesignSpec, current: DesignSpec) -> list[str]:
+    return [*list_differences(before, current), *list_goal_differences(before, current)]
 
 
 def _repeat_edits(board: BoardState, text: str, edits: Sequence[Body]) -> tuple[str, list[str]]:
@@ -256,7 +260,11 @@ def _handle_play(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _handle_review(board: BoardState, body: Body, send: Send) -> None:
-    design = board.load_with_settings(body["text"])
+    """Send the review of a variant, whose YAML would be exported as ``file``.
+
+    A reloaded page repeats the request, and gets the result of the first.
+    """
+    design = board.load_with_settings(body["text"], body["file"])
     prices, _ = read_price_fields(body["prices"])
     options = {
         "settings": [PROFILE_PREFIX + setting for setting in _read_rate_settings(body)],
@@ -264,7 +272,7 @@ def _handle_review(board: BoardState, body: Body, send: Send) -> None:
         "minute_costs": prices.format_argument(prices.minute),
     }
     work = partial(_render_review, design, board.select_profile(design), **options)
-    page = board.simulator.call("review", work)
+    page = board.simulator.call_once("review", repr((body["text"], design.name, options)), work)
     send({"page": page, "file": design.name})
 
 

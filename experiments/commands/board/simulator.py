@@ -69,6 +69,15 @@ class Simulator:
         """Run a function in the named pool, and return its result."""
         return self._wait(pool, self._get_pool(pool).submit(function))
 
+    def call_once[R](self, pool: str, key: str, function: Callable[[], R]) -> R:
+        """Like `call`, but share the result of an earlier or running call with the same key."""
+        future = self._submit_cached(key, partial(self._get_pool(pool).submit, function))
+        try:
+            return self._wait(pool, future)
+        except Exception:
+            self._batches.pop(key, None)  # Another attempt may succeed.
+            raise
+
     def make_mapper(self, tab: str, sent_at: float) -> MapInOrder:
         """Return a parallel, caching ``map`` for a request, and cancel the tab's earlier ones."""
         if sent_at < self._latest_sent_at.get(tab, 0.0):

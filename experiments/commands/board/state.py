@@ -128,17 +128,17 @@ class BoardState:
         self.saved = text
         return {"saved": str(self.file)}
 
-    def name_file(self, text: str) -> str:
-        """Return the name of the design file if it gives a text, or else that of its export.
+    def name_file(self, text: str, export: str) -> str:
+        """Return the name of the design file if it gives a text, or else that of its ``export``.
 
         The original is the file as it was opened, with the ``design_settings``.
         """
         on_disk = self._read_file()
         is_original = text == self.original and on_disk is not None and on_disk == self._opened
         has_file = text == on_disk or (is_original and bool(self.design_settings))
-        return self.file.name if has_file else f"{self.file.stem}-variant.yaml"
+        return self.file.name if has_file else export
 
-    def load_with_settings(self, text: str) -> Design:
+    def load_with_settings(self, text: str, export: str) -> Design:
         """Return a design under the name of its file, with each override that it still follows."""
         design = self.design(text)
         kept = []
@@ -147,7 +147,7 @@ class BoardState:
                 if design.apply_change([setting]).spec == design.spec:
                     kept.append(setting)
 
-        return design.apply_change(kept).named(self.name_file(text))
+        return design.apply_change(kept).named(self.name_file(text, export))
 
     def diff(self, old: str, new: str) -> str:
         """Return the unified diff between two versions of the file."""

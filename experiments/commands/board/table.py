@@ -171,6 +171,7 @@ class FaultTable:
                 "cells": [outcome and _serialise_cell(outcome) for outcome in shown],
                 "verdict": _judge_change(*shown) if is_compared else "",
                 "finding": finding and serialise_finding(finding),
+                "baseline_finding": self._explain_baseline(outcomes, INITIAL),
             }
             yield harm, row
 
@@ -203,8 +204,17 @@ class FaultTable:
                 "cells": [outcome and _serialise_cell(outcome, placement) for outcome in shown],
                 "verdict": _judge_change(*shown) if len(shown) > 1 else "",
                 "finding": finding and serialise_finding(finding),
+                "baseline_finding": self._explain_baseline(shown, placement),
             }
             yield max(outcome.severity for outcome in shown if outcome), row
+
+    def _explain_baseline(
+        self, outcomes: Sequence[FaultOutcome | None], placement: Placement
+    ) -> Json | None:
+        """Return the finding of a fault in the baseline; None without one."""
+        outcome = outcomes[1] if len(outcomes) > 1 else None
+        finding = outcome and build_finding(outcome, self._designs[1], placement=placement)
+        return serialise_finding(finding) if finding else None
 
     def _select_trials(
         self, outcomes: Sequence[FaultOutcome | None], placement: Placement

@@ -1,8 +1,8 @@
 // The drawer with the recommended steps. They are searched for on request, and applied in order.
 import { analysed } from "./answer.js";
-import { $, button, fill, heading, hint, joinUnits, make, notify, row } from "./dom.js";
+import { $, button, fill, heading, hint, joinUnits, make, notify, row, warning } from "./dom.js";
 import { cancel, request } from "./requests.js";
-import { active, editText, onView, session } from "./session.js";
+import { active, editText, onDraft, session, warnOfRejected } from "./session.js";
 
 const INTERRUPTED = "The search for changes has stopped, because the variant or the rates changed.";
 
@@ -91,16 +91,16 @@ function renderYear(year) {
 }
 
 export function drawAdvice() {
-  const title = heading("Changes, in this order");
+  const top = [heading("Changes, in this order"), warning(warnOfRejected("The search"))];
   if (!isCurrent() || !(search.isRunning || search.plan?.is_final)) {
     const explanation = hint("The steps that sengu FILE recommends. The search can take minutes.");
-    return fill($("advice"), title, explanation, row(button("Search", start, { id: "search" })));
+    return fill($("advice"), ...top, explanation, row(button("Search", start, { id: "search" })));
   }
   const { steps = [], year = [], remarks = [], is_final } = search.plan ?? {};
   const progress = steps.length ? "Still searching; these are the steps so far …" : "Searching …";
   fill(
     $("advice"),
-    title,
+    ...top,
     !is_final && row(make("progress", {}), progress, button("Stop", stop)),
     steps.some(isMarked) && hint("* marks the steps that matter most"),
     ...steps.map(renderStep),
@@ -116,4 +116,4 @@ export function openAdvice() {
   if (!isCurrent() || !(search.isRunning || search.plan?.is_final)) start();
 }
 
-onView(drawAdvice);
+onDraft(drawAdvice);

@@ -15,6 +15,7 @@ export function fill(node, ...children) {
 
 export const row = (...children) => make("div", { className: "row" }, ...children);
 export const hint = (text) => text && make("p", { className: "hint" }, text);
+export const warning = (text) => text && make("p", { className: "problem warning" }, text);
 export const heading = (text) => make("h2", {}, text);
 export const button = (text, onclick, more) => make("button", { onclick, ...more }, text);
 
@@ -39,8 +40,9 @@ export function nameField(label, value, action, onSubmit) {
 }
 
 /** Show a message until it is clicked or replaced; an empty text hides it. */
-export function notify(text, level = "error") {
-  Object.assign($("message"), { textContent: text, hidden: !text, className: level });
+export function notify(text, level = "error", ...buttons) {
+  Object.assign($("message"), { hidden: !text, className: level });
+  fill($("message"), text, ...buttons);
 }
 
 /** Open the pop-up menu next to an element, keeping it inside the window. */

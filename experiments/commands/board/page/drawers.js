@@ -3,7 +3,7 @@ import { $, button, fill, heading, hint, make, row, select } from "./dom.js";
 import { drawAdvice } from "./advice.js";
 import { analyse, updateYear } from "./answer.js";
 import { request } from "./requests.js";
-import { active, dropDraft, edit, onView, refresh, remember } from "./session.js";
+import { active, dropDraft, edit, onDraft, onView, refresh, remember } from "./session.js";
 import { session, submitDraft, view } from "./session.js";
 
 const TYPING_PAUSE_MS = 400;
@@ -130,7 +130,7 @@ function redraw(draw) {
 function drawSource() {
   const { text, draft } = active(), { error, line } = active().error ?? {};
   if ($("yaml").value !== (draft ?? text)) $("yaml").value = draft ?? text;
-  $("yaml-error").hidden = $("drop-draft").hidden = !error;
+  $("yaml-error").hidden = $("drop-draft").hidden = $("rejected").hidden = !error;
   $("yaml-error").textContent = error ? `${line ? `Line ${line}: ` : ""}${error}` : "";
   $("yaml").ariaInvalid = String(Boolean(error));
 }
@@ -142,7 +142,7 @@ export function flushTyping() {
   clearTimeout(typing);
   const isWaiting = typing !== null && typeof active().draft === "string";
   typing = null;
-  return isWaiting ? submitDraft(drawSource) : Promise.resolve();
+  return isWaiting ? submitDraft() : Promise.resolve();
 }
 
 function awaitPause() {
@@ -161,10 +161,10 @@ $("drop-draft").onclick = () => {
   refresh();
 };
 
+onDraft(drawSource);
 onView(() => {
   redraw(drawSettings);
   drawAssumptions();
-  drawSource();
   const isUnchecked = typeof active().draft === "string" && !active().error;
   if (isUnchecked) awaitPause();
 });

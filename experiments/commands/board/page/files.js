@@ -1,65 +1,8 @@
-// Saving the design, exporting pictures and the review, and choosing a design to start from.
-import { $, button, closeMenu, heading, make, notify, openDialog, openMenu, row } from "./dom.js";
-import { serialisePicture } from "./picture.js";
+// Saving the design, and choosing a design to start from.
+import { $, button, heading, make, notify, openDialog, row } from "./dom.js";
+import { exportYaml } from "./exports.js";
 import { request } from "./requests.js";
-import { active, baseline, onView, session, view } from "./session.js";
-
-const PNG_SCALE = 3;
-
-function download(suffix, content) {
-  const href = URL.createObjectURL(new Blob([content]));
-  make("a", { href, download: view.file.replace(/\.[^.]*$/, "") + suffix }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60000);
-}
-
-async function exportPng() {
-  const image = make("img", {
-    src: `data:image/svg+xml,${encodeURIComponent(serialisePicture())}`,
-  });
-  await image.decode();
-  const [width, height] = [PNG_SCALE * image.width, PNG_SCALE * image.height];
-  const canvas = make("canvas", { width, height });
-  canvas.getContext("2d").drawImage(image, 0, 0, width, height);
-  canvas.toBlob((png) => download(".png", png));
-}
-
-/** The number of reviews that are being simulated. Their notice outlasts any edit. */
-let exportCount = 0;
-
-function countExports(change) {
-  exportCount += change;
-  $("exporting").hidden = !exportCount;
-}
-
-async function exportReview() {
-  const { rates, prices } = session;
-  countExports(1);
-  await request("review", { text: active().text, rates, prices }, ({ page, file }) => {
-    const isSaved = file === view.file;
-    const hint = `The review's commands need ${file}: export this variant as YAML.`;
-    notify(isSaved ? "" : hint, "notice");
-    download(isSaved ? "-review.html" : "-variant-review.html", page);
-  });
-  countExports(-1);
-}
-
-const exportYaml = () => download("-variant.yaml", active().text);
-
-$("export").onclick = () => {
-  const item = (text, action) =>
-    row(button(text, () => {
-      closeMenu();
-      action();
-    }));
-  openMenu(
-    $("export"),
-    item("Picture as shown (PNG)", exportPng),
-    item("Picture as shown (SVG)", () => download(".svg", serialisePicture())),
-    item("Review page (HTML)", exportReview),
-    item("This variant (YAML)", exportYaml),
-    baseline() && item("The changed lines (diff)", () => download(".diff", view.diff)),
-  );
-};
+import { active, onDraft, view, warnOfRejected } from "./session.js";
 
 const dialogButton = (text, action) =>
   button(text, () => {
@@ -69,10 +12,11 @@ const dialogButton = (text, action) =>
 
 function save(overwrite) {
   const { text, past, future } = active();
+  const omission = warnOfRejected("It");
   request("save", { text, history: [...past, ...future], overwrite }, ({ conflict, diff }) => {
     if (!conflict) {
       $("save").disabled = true;
-      return notify(`Saved ${view.file}.`, "notice");
+      return notify(`Saved ${view.file}. ${omission}`.trim(), omission ? "error" : "notice");
     }
     openDialog(
       heading(conflict),
@@ -86,8 +30,17 @@ function save(overwrite) {
   });
 }
 
-$("save").onclick = () => save(false);
-onView(() => Object.assign($("save"), { disabled: view.saved, title: `Write ${view.file}` }));
+/** Save, unless the file has this design already. */
+export function saveIfChanged() {
+  if (!$("save").disabled) save(false);
+  else if (active().error) notify(warnOfRejected(view.file));
+}
+
+$("save").onclick = saveIfChanged;
+onDraft(() => {
+  const title = `Write ${view.file}. ${warnOfRejected("It")}`.trim();
+  Object.assign($("save"), { disabled: view.saved, title });
+});
 
 /** Offer the designs to start from, each with its small drawing. */
 export function offerStarters(starters, start) {

@@ -1,14 +1,18 @@
 // The card beside the table: one finding, with its cause and its example.
 import { openAdvice } from "./advice.js";
 import { $, button, fill, joinUnits, make, openDialog } from "./dom.js";
-import { play } from "./player.js";
+import { play, stop } from "./player.js";
+import { nameOf } from "./session.js";
 
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /** A laptop's window, in which the card would leave the table no room. */
 const LOW_WINDOW = matchMedia("(max-height: 720px) and (width > 60rem)");
 
-/** The top findings, and the finding that the user has selected (null shows the first). */
+/**
+ * The top findings, and the finding that the user has selected (null shows the first). That has a
+ * `variant` while it is the baseline's, whose fault is being played.
+ */
 let ranked = [], selected = null;
 /** Whether the annual estimate has ranked them. */
 let isComplete = false;
@@ -16,7 +20,8 @@ let isComplete = false;
 let sources = [];
 
 export function resetFindings() {
-  [ranked, selected, isComplete] = [[], null, false];
+  [ranked, isComplete] = [[], false];
+  if (!selected?.variant) selected = null;
   $("finding").classList.add("stale");
 }
 
@@ -30,9 +35,18 @@ export function selectFinding(finding) {
   drawCard();
 }
 
-function renderActions({ trial }) {
-  const example = trial && button("Play the example", () => play(trial), { id: "example" });
-  const advice = isComplete && button("Find changes", openAdvice, { id: "find-changes" });
+/** Select one of the top findings. They are the active variant's, so the baseline stops playing. */
+function selectRanked(finding) {
+  if (selected?.variant) stop();
+  selectFinding(finding);
+}
+
+function renderActions({ trial, variant }) {
+  const playExample = () =>
+    play(variant ? { ...trial, variant, label: `Before: ${trial.label}` } : trial);
+  const example = trial && button("Play the example", playExample, { id: "example" });
+  const advice = isComplete && !variant &&
+    button("Find changes", openAdvice, { id: "find-changes" });
   return make("p", {}, example, " ", advice);
 }
 
@@ -45,22 +59,24 @@ function showSources() {
 
 function drawCard() {
   // Prefer the ranked copy of a finding, which includes its frequency.
-  const finding = ranked.find((other) => !selected || other.key === selected.key) ?? selected;
+  const isSelected = (other) => !selected || (!selected.variant && other.key === selected.key);
+  const finding = ranked.find(isSelected) ?? selected;
   if (!finding && !isComplete) return;
   $("finding").classList.remove("stale");
   if (!finding) return fill($("finding"), make("p", {}, "Click a row to see its cause."));
   const pages = ranked.map((other, index) =>
-    button(LETTERS[index], () => selectFinding(other), {
-      ariaPressed: String(other.key === finding.key),
+    button(LETTERS[index], () => selectRanked(other), {
+      ariaPressed: String(other === finding),
       title: `Finding ${LETTERS[index]}, ranked by annual impact`,
     })
   );
   if (sources.length) pages.push(button("Sources", showSources));
-  const { details } = finding;
+  const { details, heading, variant } = finding;
+  const title = variant ? `Before, in “${nameOf(variant)}”: ${heading}` : heading;
   fill(
     $("finding"),
     make("nav", { ariaLabel: "Top findings" }, ...pages),
-    make("p", { className: "title" }, make("b", {}, joinUnits(finding.heading))),
+    make("p", { className: "title" }, make("b", {}, joinUnits(title))),
     ...details.map(([label, text]) => make("p", {}, make("b", {}, `${label}: `), joinUnits(text))),
     renderActions(finding),
   );
@@ -74,5 +90,6 @@ function placeCard() {
   $("finding").style.removeProperty("--height");
 }
 
+$("playback").addEventListener("stop", () => selected?.variant && selectFinding(null));
 LOW_WINDOW.onchange = placeCard;
 placeCard();

@@ -2,7 +2,8 @@
 import { $, notify } from "./dom.js";
 import "./dragging.js";
 import { flushTyping, openDrawer } from "./drawers.js";
-import { offerStarters } from "./files.js";
+import { resumeReviews } from "./exports.js";
+import { offerStarters, saveIfChanged } from "./files.js";
 import { step, stop } from "./player.js";
 import { request } from "./requests.js";
 import { active, redo, refresh, session, undo } from "./session.js";
@@ -12,7 +13,7 @@ addEventListener("keydown", (event) => {
   const key = event.key.toLowerCase(), hasModifier = event.ctrlKey || event.metaKey;
   if (hasModifier && key === "s") {
     event.preventDefault();
-    flushTyping().then(() => $("save").click());
+    flushTyping().then(saveIfChanged);
   }
   // Text fields, menus and dialogs handle their own keys; drop-downs handle the arrow keys.
   const isTyping = event.target.closest?.("textarea, input:not([type])");
@@ -31,6 +32,7 @@ function open({ starters, session: stored }) {
   Object.assign(session, stored);
   if (active().error) openDrawer("source");
   refresh();
+  resumeReviews();
 }
 
 request("open", {}, open);

@@ -1,8 +1,8 @@
 // The exported picture: the drawing as it is shown, between a caption and a legend.
 import { $, make } from "./dom.js";
 import { copyDrawing } from "./drawing.js";
-import { isShowingBaseline, listLegend } from "./player.js";
-import { active, baseline, nameOf, session, view } from "./session.js";
+import { listLegend, shownVariant } from "./player.js";
+import { nameOf, session, view } from "./session.js";
 
 const MARGIN_PX = 12;
 const MIN_WIDTH_PX = 360;
@@ -34,7 +34,7 @@ const readParts = (node, selector) =>
   [...node.querySelectorAll(selector)].map((part) => part.textContent).join(" · ");
 
 function writeTitle() {
-  const variant = isShowingBaseline() ? baseline() : active();
+  const variant = shownVariant();
   return variant === session.variants[0] ? view.title : `${view.title}: ${nameOf(variant)}`;
 }
 

@@ -24,6 +24,9 @@ let animation = 0;
 
 export const isShowingBaseline = () => Boolean(recording && script.variant);
 
+/** Return the variant that the drawing shows: the baseline, while one of its faults is played. */
+export const shownVariant = () => script?.variant ?? active();
+
 function formatTime(seconds) {
   const whole = Math.round(seconds), rest = whole % 60;
   return whole < 90 ? `${whole} s` : `${Math.floor(whole / 60)} min${rest ? ` ${rest} s` : ""}`;
@@ -208,6 +211,7 @@ export function stop() {
   showDrawing(isNarrow() ? view.small : view.drawing);
   fill($("status"));
   fill($("notes"), ...listLegend().map((entry) => make("span", {}, entry)));
+  $("playback").dispatchEvent(new Event("stop"));
 }
 
 /** Redraw the design. Replay the same faults, unless their target no longer exists. */

@@ -1,7 +1,7 @@
 // Requests to the board's server. A response is a stream of JSON lines.
 import { notify } from "./dom.js";
 
-const TOKEN = new URLSearchParams(location.search).get("key");
+export const TOKEN = new URLSearchParams(location.search).get("key");
 /** Identifies this browser tab, so that the server keeps its work apart from that of others. */
 const TAB = crypto.randomUUID();
 const running = new Map();

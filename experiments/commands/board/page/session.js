@@ -3,6 +3,7 @@ import { closeMenu, notify } from "./dom.js";
 import { request } from "./requests.js";
 
 const UNDO_STEPS = 50;
+const SLUG_LENGTH = 48;
 
 /**
  * `variants[0]` is the design as it was opened, and is never edited. A variant's `draft` is a typed
@@ -24,10 +25,47 @@ export let view = null;
 const listeners = [];
 export const onView = (listener) => listeners.push(listener);
 
+/** These listeners run with each view, and whenever the server rejects a typed text. */
+const draftListeners = [];
+export function onDraft(listener) {
+  draftListeners.push(listener);
+  onView(listener);
+}
+
 export const active = () => session.variants[session.active];
 
+/** Return the sentence that a subject lacks the typed text; empty unless that was rejected. */
+export const warnOfRejected = (subject) =>
+  active().error ? `${subject} does not include the typed YAML, which was rejected.` : "";
+
+/** Return a variant's label, with a number if another has it. A given name has precedence. */
+function numberLabel(variant, labelOf, format) {
+  const { variants } = session, taken = new Set();
+  const named = variants.filter(({ name }) => name), others = variants.filter(({ name }) => !name);
+  for (const each of [...named, ...others, variant]) {
+    let label = labelOf(each);
+    for (let number = 2; taken.has(label.toLowerCase()); number++) {
+      label = format(labelOf(each), number);
+    }
+    if (each === variant) return label;
+    taken.add(label.toLowerCase());
+  }
+}
+
+const describe = (variant) => variant.name || variant.summary || "Copy";
+
 /** Return a variant's name or, if it has none, a summary of how it differs from the original. */
-export const nameOf = (variant) => variant.name || variant.summary || "Copy";
+export const nameOf = (variant) =>
+  numberLabel(variant, describe, (name, number) => `${name} (${number})`);
+
+function abbreviate(variant) {
+  const words = describe(variant).toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? ["variant"];
+  return [...words.join("-")].slice(0, SLUG_LENGTH).join("").replace(/-$/, "");
+}
+
+/** Return a variant's name as a part of a file name. */
+export const slugOf = (variant) =>
+  numberLabel(variant, abbreviate, (slug, number) => `${slug}-${number}`);
 
 /** Show a variant, and compare it with its own baseline: by default, the original. */
 export function activate(index) {
@@ -113,7 +151,7 @@ function reportRepeatedEdits() {
 }
 
 /** Make the active variant's draft its text, if that is a valid design, with any later edits. */
-export async function submitDraft(onError) {
+export async function submitDraft() {
   const variant = active(), text = variant.draft, edits = listLaterEdits();
   const accept = (accepted) => {
     if (variant.draft === text) dropDraft();
@@ -122,7 +160,7 @@ export async function submitDraft(onError) {
   const isAccepted = await load({ text, edits }, accept, (error) => {
     variant.error = error;
     remember();
-    onError();
+    draftListeners.forEach((listener) => listener());
   });
   if (isAccepted && edits.length) reportRepeatedEdits();
 }

@@ -22,9 +22,8 @@ function affectedParts({ target }) {
 function playRow(data, side) {
   const { trial } = data.cells[side], variant = side ? baseline() : null;
   const { fault, label } = data;
-  const effect = data.cells[0] ? "no notable harm" : "no such fault";
-  const heading = `If ${label}: ${effect} in this variant.`;
-  selectFinding(data.finding ?? { key: fault, heading, details: [] });
+  const harmless = { key: fault, heading: `If ${label}: no notable harm.`, details: [] };
+  selectFinding({ ...(side ? data.baseline_finding : data.finding) ?? harmless, variant });
   play({ ...trial, fault, variant, label: side ? `Before: ${label}` : label });
 }
 

@@ -1,5 +1,5 @@
 // The header: the title, a tab for each variant, Undo and Redo.
-import { $, button, fill, nameField, openMenu, row, select } from "./dom.js";
+import { $, button, fill, nameField, notify, openMenu, row, select } from "./dom.js";
 import {
   activate,
   active,
@@ -17,20 +17,34 @@ import {
 
 function update(change) {
   change();
-  refresh();
+  return refresh();
+}
+
+function rename(name) {
+  const others = session.variants.filter((variant) => variant !== active());
+  if (others.some((other) => nameOf(other).toLowerCase() === name.toLowerCase())) {
+    return notify(`Another variant is called “${name}”.`);
+  }
+  update(() => active().name = name);
+}
+
+async function compare(index) {
+  const other = session.variants[index];
+  await update(() => {
+    active().against = other.id;
+    activate(session.active);
+  });
+  if (other.text === active().text) {
+    notify(`“${nameOf(other)}” is the same design, so there is nothing to compare.`, "notice");
+  }
 }
 
 function openVariantMenu(tab) {
   const others = session.variants.map((variant, index) => [String(index), nameOf(variant)])
     .filter((_, index) => index !== session.active);
-  const compare = (index) =>
-    update(() => {
-      active().against = session.variants[index].id;
-      activate(session.active);
-    });
   openMenu(
     tab,
-    nameField("Name", nameOf(active()), "Rename", (name) => update(() => active().name = name)),
+    nameField("Name", nameOf(active()), "Rename", rename),
     row(select("Compare with", others, String(session.baseline), compare)),
     row(button("Discard this variant", () => update(discard))),
   );

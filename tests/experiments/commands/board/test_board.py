@@ -70,6 +70,7 @@ def ask(board: BoardState, route: str, **body: object) -> Any:
     """Return the last message that a route sends, as the page receives it."""
     messages: list[Any] = []
     defaults = {"text": board.original, "before": "", "rates": {}, "prices": ["", ""], "sent": 0}
+    defaults["file"] = "shop-variant.yaml"
     with PROCESS_LOCK:
         ROUTES[route](board, defaults | body, messages.append)
     return json.loads(json.dumps(messages[-1]))
@@ -492,11 +493,11 @@ def test_only_the_text_on_disk_has_the_name_of_the_file(tmp_path: Path) -> None:
     file = tmp_path / "shop.yaml"
     board = make_board(TWO_SITES, file, profile=PROFILE)
     file.write_text(TWO_SITES)
-    assert board.name_file(TWO_SITES) == "shop.yaml"
-    assert board.name_file(DESIGN) == "shop-variant.yaml"
+    assert board.name_file(TWO_SITES, "shop-a.yaml") == "shop.yaml"
+    assert board.name_file(DESIGN, "shop-b.yaml") == "shop-b.yaml"
 
     file.write_text(DESIGN)
-    assert board.name_file(TWO_SITES) == "shop-variant.yaml"
+    assert board.name_file(TWO_SITES, "shop-a.yaml") == "shop-a.yaml"
 
 
 HELPERS = """
@@ -935,9 +936,10 @@ def test_corrected_yaml_keeps_the_edits_of_the_drawing_in_the_browser(
 DOWNLOADS = """
 window.downloads = [];
 URL.createObjectURL = (blob) => String(downloads.push(blob));
-HTMLAnchorElement.prototype.click = () => {};
+window.files = [];
+HTMLAnchorElement.prototype.click = function () { files.push(this.download) };
 """
-"""Collects the exported files in the page."""
+"""Collects the exported files and their names in the page."""
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
@@ -1049,3 +1051,176 @@ def test_a_laptop_shows_the_faults_and_exports_a_caption_in_the_browser(
     caption = " ".join(line.text for line in picture.findall("{*}text"))
     assert all(part in caption for part in (*shown, "c at east", "black arrow: replication"))
     assert png_height == 3 * int(picture.attrib["height"])
+
+
+def choose_export(tab: Tab, item: str) -> None:
+    tab.click("#export")
+    tab.find(f"press({json.dumps(item)})")
+
+
+def list_variants(tab: Tab) -> list[str]:
+    nodes = "[...document.querySelectorAll('#variants [aria-pressed]')]"
+    return list(tab.find(f"{nodes}.map((node) => node.textContent)"))
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_rejected_yaml_shows_outside_its_drawer_in_the_browser(
+    server: BoardServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, a misspelt constraint is missing from a search or a file, without a word."""
+    monkeypatch.setattr(routes, "_render_review", lambda *specs, **options: "page")
+    omits = "does not include the typed YAML"
+
+    with Tab("data:,", tmp_path / "profile", width=1600) as tab:
+        open_page(tab, server)
+        tab.find(DOWNLOADS)
+        assert not tab.find("rejected.checkVisibility()")
+
+        replace_yaml(tab, f"{DESIGN}constraints: {{new-site: 0}}\n")
+        tab.click("[data-drawer=advice]")
+        tab.wait(f"rejected.checkVisibility() && text('#advice').includes('{omits}')")
+        tab.find("dispatchEvent(new KeyboardEvent('keydown', {key: 's', ctrlKey: true}))")
+        tab.wait(f"text('#message').includes('shop.yaml {omits}')")
+
+        tab.drag("[data-host=w]", "[data-site=fra]")
+        tab.wait("!save.disabled")
+        tab.click("#save")
+        tab.wait(f"text('#message').startsWith('Saved shop.yaml. It {omits}')")
+        assert "w: fra" in server.board.file.read_text()
+
+        tab.click("#export")
+        assert omits in tab.find("text('#menu')")
+        tab.find("press('Review page (HTML)')")
+        tab.wait(f"text('#message').includes('-review.html. It {omits}')")
+
+        replace_yaml(tab, f"{DESIGN}constraints: {{new-sites: 0}}\n")
+        tab.wait("!rejected.checkVisibility()")
+        tab.click("#export")
+        assert omits not in tab.find("text('#menu') + text('#advice') + save.title")
+        assert not tab.complaints
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+@pytest.mark.parametrize("reloads", [False, True], ids=["switch", "reload"])
+def test_an_export_stays_with_its_variant_in_the_browser(
+    server: BoardServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, reloads: bool
+) -> None:
+    """If this fails, a review arrives with the YAML of another variant, or never."""
+    reviewed, page = [], Future[str]()
+
+    class SlowPool(InlineExecutor):
+        def submit(self, function: Any, /, *arguments: Any, **options: Any) -> Future[str]:
+            reviewed.append(function.args[0].name)
+            return page
+
+    monkeypatch.setitem(server.board.simulator._pools, "review", SlowPool())
+    with Tab("data:,", tmp_path / "profile") as tab:
+        open_page(tab, server)
+        tab.drag("[data-host=w]", "[data-site=fra]")
+        tab.wait("yaml().includes('w: fra')")
+        text = tab.find("yaml()")
+        choose_export(tab, "Review page (HTML)")
+
+        tab.click("#variants button")
+        tab.wait("comparison.hidden")
+        tab.drag("[data-host=app1]", "[data-site=ber]")
+        await_stored(tab, server, "app1: ber")
+        if reloads:
+            open_page(tab, server)
+        tab.find(DOWNLOADS)
+        tab.wait("exporting.checkVisibility() && text('#exporting').includes('“w at fra”')")
+
+        page.set_result("the page")
+        tab.wait("text('#message').includes('“w at fra”') && exporting.hidden")
+        tab.click("#message button")
+        choose_export(tab, "This variant (YAML)")
+        assert tab.find("files") == [
+            "shop-w-at-fra-review.html",
+            "shop-w-at-fra.yaml",
+            "shop-app1-at-ber.yaml",
+        ]
+        assert tab.find("Promise.all(downloads.map((blob) => blob.text()))")[:2] == [
+            "the page",
+            text,
+        ]
+
+        open_page(tab, server)
+        assert tab.find("sessionStorage.getItem(sessionStorage.key(0))") == "[]"
+        assert not tab.complaints
+    assert reviewed == ["shop-w-at-fra.yaml"]
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.parametrize("server", [TWO_SITES], indirect=True, ids=["two sites"])
+def test_the_card_describes_the_variant_that_plays_in_the_browser(
+    server: BoardServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """If this fails, the card says "no harm" below the playback of an outage."""
+    monkeypatch.setitem(ROUTES, "/year", lambda board, body, send: None)
+    monkeypatch.setitem(ROUTES, "/findings", lambda board, body, send: None)
+    row = "[data-fault='down west with b as master']"
+    cause = "1 of 3 Sentinels is left"
+
+    with Tab("data:,", tmp_path / "profile", width=1600) as tab:
+        open_page(tab, server)
+        replace_yaml(tab, apply_edit(TWO_SITES, {"settings": ["hosts.c.site=north"]}))
+        tab.wait("!comparison.hidden && document.body.dataset.phase == 'year'", 60)
+
+        tab.click(f"{row} td:nth-of-type(1)")
+        tab.wait("text('#status').includes('Before: ')")
+        assert tab.find("text('#finding .title')").startswith("Before, in “Original”: ")
+        assert cause in tab.find("text('#finding')")
+
+        tab.click("#example")
+        tab.wait("text('#status').includes('Before: ') && !text('#status').includes('master')")
+        assert "north" not in tab.find("text('#drawing')")
+        tab.click("#stop")
+        assert "Before" not in tab.find("text('#finding')")
+
+        tab.click(f"{row} td:nth-of-type(1)")
+        tab.click(f"{row} td:nth-of-type(2)")
+        tab.wait("text('#status').includes('master') && text('#drawing').includes('north')")
+        assert not re.search(f"Before|{cause}", tab.find("text('#finding')"))
+        assert not tab.complaints
+
+
+@pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
+@pytest.mark.usefixtures("without_analysis")
+def test_each_variant_has_a_name_of_its_own_in_the_browser(
+    server: BoardServer, tmp_path: Path
+) -> None:
+    """If this fails, two tabs or two exported files cannot be told apart."""
+
+    def rename(tab: Tab, name: str) -> None:
+        tab.click("#variants [aria-pressed=true]")
+        tab.find("document.querySelector('#menu input').select()")
+        tab.type(name)
+        tab.find("press('Rename')")
+
+    name = "constraints: new-sites 0, power-control no"
+    with Tab("data:,", tmp_path / "profile", width=1600) as tab:
+        open_page(tab, server)
+        tab.find(DOWNLOADS)
+        replace_yaml(tab, f"{DESIGN}constraints: {{new-sites: 0, power-control: no}}\n")
+        tab.wait(f"text('#changes').endsWith('{name}')")
+        choose_export(tab, "This variant (YAML)")
+        tab.click("[aria-label='New variant']")
+        tab.wait("variants.children.length == 4")
+        choose_export(tab, "This variant (YAML)")
+        assert list_variants(tab) == ["Original", name, f"{name} (2)"]
+
+        rename(tab, "original")
+        tab.wait("text('#message') == 'Another variant is called “original”.'")
+        tab.press("Escape")
+        rename(tab, "../Original!")
+        tab.wait("text('#variants').includes('../')")
+        choose_export(tab, "This variant (YAML)")
+        stem = "shop-constraints-new-sites-0-power-control-no"
+        assert tab.find("files") == [f"{stem}.yaml", f"{stem}-2.yaml", "shop-original-2.yaml"]
+
+        tab.click("#variants [aria-pressed=true]")
+        tab.find("(list => { list.value = '1'; list.onchange() })(menu.querySelector('select'))")
+        tab.wait("text('#message').includes('is the same design')")
+        assert not tab.complaints
