@@ -153,7 +153,13 @@ def test_a_path_that_protects_nothing_gets_a_suggestion(text, path, suggestion):
 
 @pytest.mark.parametrize(
     ("command", "stops"),
-    [([], True), (["tune"], True), (["faults"], True), (["check"], False), (["show"], False)],
+    [
+        ([], True),
+        (["tune"], True),
+        (["check"], False),
+        (["show"], False),
+        pytest.param(["faults"], True, marks=pytest.mark.slow),
+    ],
 )
 def test_only_commands_that_recommend_stop_at_such_a_path(command, stops, tmp_path, capsys):
     """The advice would change what its reader believes kept."""
@@ -165,6 +171,7 @@ def test_only_commands_that_recommend_stop_at_such_a_path(command, stops, tmp_pa
     assert ("protects nothing" in capsys.readouterr().err, code == 2) == (stops, stops)
 
 
+@pytest.mark.slow
 def test_an_empty_plan_names_the_constraint_that_forbids_a_step():
     """A team would not learn that lifting one constraint ends its split brain."""
     text = MONITORED.replace("{host: web1}", "{host: web1, force: yes}")

@@ -1094,6 +1094,10 @@ def test_rejected_yaml_shows_outside_its_drawer_in_the_browser(
         tab.find("press('Review page (HTML)')")
         tab.wait(f"text('#message').includes('-review.html. It {omits}')")
 
+        tab.resize(360, 800)
+        assert tab.find("rejected.getBoundingClientRect().right <= innerWidth")
+        tab.resize(1600, 900)
+
         replace_yaml(tab, f"{DESIGN}constraints: {{new-sites: 0}}\n")
         tab.wait("!rejected.checkVisibility()")
         tab.click("#export")
