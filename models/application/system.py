@@ -23,7 +23,7 @@ from sengu.models.base.changes import (
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.fault_coverage import FaultCoverage
 from sengu.models.base.override import format_name_table
-from sengu.models.base.system import ChangeKind, ProposedChange, System
+from sengu.models.base.system import ChangeKind, ProposedChange, System, format_possessive
 from sengu.sim.clock import NS_PER_S
 lazy from sengu.models.application.spec import ApplicationSpec
 
@@ -210,7 +210,8 @@ def propose_readiness_check(design: DesignSpec, system: System) -> Iterator[Prop
         note="in a split brain, it can send more writes to the master that loses them",
         labels=("a readiness check that writes",),
         requires=f"a load balancer in front of {subject}, which sengu assumes",
-        brief=f"Give the load balancer of {subject} a fail-open readiness check that writes",
+        brief=f"Give {format_possessive(subject)} load balancer a fail-open readiness check "
+        "that writes",
         kind=ChangeKind.CLIENT,
     )
 

@@ -89,7 +89,7 @@ def test_the_fix_is_the_advice_of_sengu_file(capsys: pytest.CaptureFixture[str])
     assert advised.spec == parse_design(demo.FIXED_DESIGN).spec
 
     assert re.findall(r"(?m)^(\d)[* ] ", printed) == ["1", "2", "3", "4", "5"]
-    assert "needs 1 more site" in advice and "the load balancer of web" in advice
+    assert "needs 1 more site" in advice and "web's load balancer" in advice
     assert "Cost" not in advice and "Worse" not in advice  # The demo omits no line of costs.
     assert "a command that blocks the master for 5s" in Path("new.yaml").read_text(encoding="utf-8")
 
