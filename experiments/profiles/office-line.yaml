@@ -8,9 +8,10 @@ faults:
     fault: cut
     on: site-paths
     whole-site: 100%
-    every: {distribution: exponential, mean: 182.6d, low: 91d, high: 1y}
+    every: {distribution: exponential, mean: 91.3d, low: 45.7d, high: 182.6d}
     lasts: {distribution: lognormal, mean: 8h, log-sd: 1.2}
     source: "Opinium surveys for the internet provider Beaming, each of 500 British companies: 2 major line
       failures a year in 2017 and 2018, twice as many in 2016, and 16 h of outage a year in total (2018).
       Short failures at night are probably undercounted. Assumed: the spread of the duration. A site
-      has one line, so each failure cuts it off from all others"
+      has one line, so each failure cuts it off from all others. The link between two sites depends on
+      both their lines, and so fails 4 times a year"

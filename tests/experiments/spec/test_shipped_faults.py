@@ -137,12 +137,12 @@ def test_a_finding_names_both_kinds_of_fault() -> None:
 
 
 def test_three_offices_split_whenever_the_master_is_cut_off(tmp_path) -> None:
-    """The master's office loses its line once a year, so the risk is 1 - 1/e, and not 7 %."""
+    """The master's office loses its line twice a year, so the risk is 1 - 1/e², not 7 %."""
     design = tmp_path / "offices.yaml"
     design.write_text(REDIS % ("office-1", "office-2", "office-3", "office-3"))
 
     results = sengu.run(design, "office-line", workers=1)
-    assert results.frame["split_brain_risk"].item() == pytest.approx(1 - exp(-1), abs=0.04)
+    assert results.frame["split_brain_risk"].item() == pytest.approx(1 - exp(-2), abs=0.04)
 
 
 @pytest.mark.parametrize(
