@@ -201,6 +201,10 @@ class Network:
             self.paths[source, target] = path
         return path
 
+    def links(self, first: str, second: str) -> bool:
+        """Return whether packets pass both ways between two hosts. This creates no route."""
+        return self.path(first, second).open and self.path(second, first).open
+
     def route(self, first: str, second: str) -> Route:
         """Return the two-way route between two hosts."""
         route = self.routes.get((first, second))

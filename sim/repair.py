@@ -20,6 +20,7 @@ class _Job(NamedTuple):
     done: Callable[[], object]
     wanted: Callable[[], object]
     again: bool
+    needs_page: bool
 
 
 class Crew(Entity):
@@ -74,19 +75,22 @@ class Crew(Entity):
         *,
         wanted: Callable[[], object] = lambda: True,
         again: bool = False,
+        is_involved: bool = False,
     ) -> None:
         """Page the crew, and call ``done`` when the job is fixed.
 
-        The job is dropped if ``wanted()`` is false when it is acknowledged. ``again`` marks a retry
-        by an operator who is already involved, which needs no page. Raises ValueError if a job of
-        this name is open, because the two would share their draws.
+        The job is dropped if ``wanted()`` is false when it is acknowledged. An operator who
+        ``is_involved`` in the incident needs no page. ``again`` marks a retry by such an operator,
+        which is neither traced nor counted. Raises ValueError if a job of this name is open,
+        because the two would share their draws.
         """
         if job_name in self.open_jobs:
             raise ValueError(f"{self.path}: job {job_name} is already open")
         self.open_jobs |= {job_name}
-        job = _Job(job_name, done, wanted, again)
-        self.pages += not again
-        self._record("page", job)
+        job = _Job(job_name, done, wanted, again, needs_page=not (again or is_involved))
+        if job.needs_page:
+            self.pages += 1
+            self._record("page", job)
         if self.busy < self.people:
             self.busy += 1
             self._assign(job)
@@ -95,7 +99,7 @@ class Crew(Entity):
 
     def _assign(self, job: _Job) -> None:
         """Assign a job to an idle operator."""
-        distribution = Fixed(0.0) if job.again else self.acknowledge
+        distribution = self.acknowledge if job.needs_page else Fixed(0.0)
         self._call_after(distribution, "acknowledge", job, lambda: self._on_acknowledged(job))
 
     def _on_acknowledged(self, job: _Job) -> None:

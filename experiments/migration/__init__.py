@@ -5,6 +5,7 @@ knows a version or a format. Nothing here opens a file, so a conversion cannot c
 
 document.py      ``spec.json``, and the number of the format
 design.py        the designs in it, and design files
+operators.py     their operators, who knew no disaster recovery before format 13
 stopping.py      the stopping rule in ``spec.json`` and ``complete.json``
 tables.py        the tables of whole years, in Parquet files and in chunks
 annual_tables.py the files in ``annual/``

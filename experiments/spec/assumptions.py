@@ -139,6 +139,9 @@ _PROMOTING: Final = (
 
 _RESTORE: Final = {"after": "1h"}
 
+_ON_CALL_KEYS: Final = ("on-call", "alert-after", "disaster-recovery")
+"""The keys of an ``operator`` block that name no duty."""
+
 
 def _manual_operator(context: BlockContext) -> Any:
     """Assign manual failover to each replicated store that has no automatic failover."""
@@ -150,19 +153,17 @@ def _keeps_assumed_duties(context: BlockContext) -> bool:
     """Return whether an ``operator`` block says nothing that contradicts the assumed operator."""
     is_on_call = context.block.get("on-call", True) in ("yes", "on", True)
     assumed = _manual_operator(context) or {"restore-redundancy": _RESTORE}
-    duties = {
-        key: value for key, value in context.block.items() if key not in ("on-call", "alert-after")
-    }
+    duties = {key: value for key, value in context.block.items() if key not in _ON_CALL_KEYS}
     agrees = all((value or None) == assumed.get(key) for key, value in duties.items())
     return bool(context.block) and is_on_call and agrees
 
 
 def _duty_rule(duty: Callable[[BlockContext], Any], shown: str) -> DefaultRule:
-    """Return the rule for a duty that stays assumed if a design only says when to page."""
+    """Return the rule for a duty that stays assumed if a design names no other duty."""
     return DefaultRule(
         lambda context: (duty(context) or None) if _keeps_assumed_duties(context) else None,
         "as without an operator block",
-        f"{shown}, if the block only says when to page; else none",
+        f"{shown}, if the block names no other duty; else none",
     )
 
 

@@ -30,6 +30,8 @@ class Application(Entity):
     shard; the shards get equal shares of the requests. ``balancer`` is None without a readiness
     check. ``weight`` is the number of interchangeable instances that this one stands for.
     ``is_worker`` marks an internal instance that needs no caller, such as a background job.
+    ``is_drained`` marks one that an operator has taken out of the users' load balancer. While any
+    instance is drained, ``relieves`` has all instances of the application.
     """
 
     name: Final[str]
@@ -42,6 +44,8 @@ class Application(Entity):
     balancer: Balancer | None = state(None)
     weight: int = state(1)
     is_worker: bool = state(False)
+    is_drained: bool = state(False)
+    relieves: tuple[Application, ...] = state(())
 
     def __init__(
         self,
@@ -72,8 +76,9 @@ class Application(Entity):
 
     @property
     def is_withheld(self) -> bool:
-        """Whether only the readiness check keeps requests away from the instance."""
-        return self.balancer is not None and self.is_reachable and not self.is_in_rotation
+        """Whether only the readiness check or an operator keeps requests away from it."""
+        is_managed = self.balancer is not None or self.is_drained
+        return is_managed and self.is_reachable and not self.is_in_rotation
 
     @computed
     def is_in_rotation(self) -> bool:
@@ -91,6 +96,8 @@ class Application(Entity):
         """
         if self.balancer is not None:
             return float(self in self.balancer.targets)
+        if self.is_drained:
+            return 0.0
 
         is_internal = self.to_users is None and self.process.alive
         if is_internal and any(call.has_live_backend for call in self.callers):
@@ -112,7 +119,19 @@ class Application(Entity):
             return self.balancer.load_factor(self)
 
         has_work = self.to_users is not None or self.is_worker
-        return float(self.weight) if has_work and self.is_reachable else 0.0
+        return self.weight * self.drain_factor if has_work and self.is_reachable else 0.0
+
+    @property
+    def drain_factor(self) -> float:
+        """The factor by which operators have changed its load, by draining it or others."""
+        if not self.relieves:
+            return 1.0
+
+        reachable = [instance for instance in self.relieves if instance.is_reachable]
+        remaining = sum(instance.weight for instance in reachable if not instance.is_drained)
+        if self.is_drained or not remaining:
+            return 0.0
+        return sum(instance.weight for instance in reachable) / remaining
 
     def _is_called(self) -> bool:
         """Return whether a chain of calls leads here from an instance with a load of its own."""

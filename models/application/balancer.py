@@ -119,9 +119,9 @@ class Balancer(Entity):
     def targets(self) -> tuple[Application, ...]:
         """The instances that receive requests."""
         ready = (check.instance for check in self.checks if check.is_ready)
-        targets = tuple(instance for instance in ready if instance.is_reachable)
+        targets = tuple(each for each in ready if each.is_reachable and not each.is_drained)
         if not targets and self.spec.fail_open:
-            return self.reachable
+            return tuple(instance for instance in self.reachable if not instance.is_drained)
         return targets
 
     def load_factor(self, instance: Application) -> float:

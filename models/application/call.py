@@ -23,7 +23,7 @@ from sengu.models.base.network.connection import End
 from sengu.sim.clock import FOREVER_NS, NS_PER_S, from_seconds
 from sengu.sim.engine import Kernel
 from sengu.sim.network import Network, Route
-from sengu.sim.state import Entity, computed
+from sengu.sim.state import Entity, computed, state
 
 if TYPE_CHECKING:
     from sengu.models.application.application import Application
@@ -37,6 +37,7 @@ class Call(Entity):
 
     ``neighbours`` has the ARP entry of each backend, and ``checks`` its passive health check,
     if the client uses them. ``waiting`` is None if the client gives up before its second SYN.
+    ``bypass`` has the backends that an operator has configured in place of the usual lookup.
     """
 
     caller: Final[Application]
@@ -49,6 +50,7 @@ class Call(Entity):
     checks: Final[Mapping[Application, PassiveCheck]]
     connections: Final[KeepAlive | None]
     waiting: Final[WaitingCalls | None]
+    bypass: tuple[Application, ...] = state(())
 
     def __init__(
         self,
@@ -110,6 +112,10 @@ class Call(Entity):
     @computed
     def shares(self) -> tuple[BackendShare, ...]:
         """The backends at which the requests end, whether or not they are answered there."""
+        configured = (BackendShare(backend, share=1.0) for backend in self.bypass)
+        if direct := [*filter(self._reaches, configured)]:
+            return tuple(BackendShare(target.backend, 1 / len(direct)) for target in direct)
+
         connections = self.connections
         if connections is None:
             if not self.spec.tries_next_address:
@@ -137,6 +143,19 @@ class Call(Entity):
 
         outcomes = [(target, self._outcome(target)) for target in targets]
         return dial(self.spec, outcomes)
+
+    @property
+    def has_working_lookup(self) -> bool:
+        """Whether each backend that the resolver names now is reached, and serves."""
+        targets = [target for target in self.resolve() if target.share]
+        return bool(targets) and all(map(self._is_working, targets))
+
+    def could_use(self, backend: Application) -> bool:
+        """Return whether a backend would serve requests that are sent straight to it."""
+        return self._is_working(BackendShare(backend, share=1.0))
+
+    def _is_working(self, target: BackendShare) -> bool:
+        return self._reaches(target) and target.backend.success_share >= 1.0
 
     @property
     def is_slow(self) -> bool:
@@ -240,17 +259,22 @@ class Call(Entity):
 
     # Load and success --------------------------------------------------------------------------
 
+    @property
+    def rate_per_s(self) -> float:
+        """The requests per second that the caller sends while it runs."""
+        return self.spec.request_rate * self.caller.drain_factor
+
     @computed
     def has_live_backend(self) -> bool:
         """Whether the caller is sending requests to any instance that is alive."""
-        targets = self.shares if self.process.running else ()
+        targets = self.shares if self.process.running and self.rate_per_s else ()
         return any(target.share > 0.0 and target.backend.process.alive for target in targets)
 
     def rate_to(self, backend: Application) -> float:
         """Return the requests per second that are sent to ``backend``, even if they are lost."""
         targets = self.shares if self.process.running else ()
         share = sum(target.share for target in targets if target.backend is backend)
-        return share * self.spec.request_rate
+        return share * self.rate_per_s
 
     def load_on(self, backend: Application) -> float:
         """Return the requests per second that arrive at ``backend`` from this caller."""
@@ -259,7 +283,7 @@ class Call(Entity):
         targets = [
             target for target in self.shares if target.backend is backend and self._reaches(target)
         ]
-        return sum(target.share for target in targets) * self.spec.request_rate
+        return sum(target.share for target in targets) * self.rate_per_s
 
     def success_share_for(self, call_stack: tuple[str, ...]) -> float:
         """Return the share of requests that are answered in time and without an error."""

@@ -49,6 +49,7 @@ class Pool(Entity):
 
     Attributes:
         connection: Represents all open connections; None if there are none.
+        bypass: The server that an operator has configured in place of the usual lookup, if any.
         abandoned: The connections on which requests still wait for an unresponsive server, while
             later requests use new ones.
         rivals: The other writable servers that the latest connection could have drawn.
@@ -77,6 +78,7 @@ class Pool(Entity):
     end: Final[End]
     place: Final[tuple[int, int]]
     connection: Connection | None = state(None)
+    bypass: Server | None = state(None)
     rivals: tuple[Server, ...] = state(())
     reads: Pool | None = state(None)
     abandoned: Connection | None = state(None)
@@ -494,8 +496,19 @@ class Pool(Entity):
 
     @computed
     def resolution(self) -> Resolution:
-        """The resolver's current answer."""
-        return self.resolve()
+        """The resolver's current answer, unless an operator has configured a server."""
+        return self.resolve() if self.bypass is None else Resolution((self.bypass,))
+
+    @property
+    def has_working_lookup(self) -> bool:
+        """Whether a connection to the resolver's answer would serve the pool's requests."""
+        resolution = self.resolve()
+        attempts = (
+            (server, self._predict_attempt(resolution, index))
+            for index, server in enumerate(resolution.servers)
+        )
+        reached = [server for server, attempt in attempts if attempt.succeeds]
+        return bool(reached) and all(map(self._is_served_by, reached))
 
     @computed
     def next_attempt(self) -> NextAttempt:

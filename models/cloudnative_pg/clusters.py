@@ -372,6 +372,11 @@ class Cluster(ManagerOf[PostgresqlStore]):
     # Manual actions -----------------------------------------------------------------------------
 
     @property
+    def is_run_by_provider(self) -> bool:
+        """True: nothing changes without Kubernetes' API."""
+        return True
+
+    @property
     def demotes_second_master(self) -> bool:
         """True: every instance but the target steps down."""
         return True

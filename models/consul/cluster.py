@@ -283,6 +283,23 @@ class ConsulCluster(Entity):
         """Return the catalogue listings of the agent on ``host``."""
         return AgentListing(self.agents[host], self.catalogue, allow_stale=allow_stale)
 
+    def recover_peers(self) -> tuple[str, ...]:
+        """Make the running servers the only voters if they are a minority, and return them.
+
+        This is the effect of ``raft/peers.json``.
+        The other servers join as new ones when they return.
+        """
+        voters = [server for server in self.servers.values() if server.suffrage == "voter"]
+        running = [server for server in voters if server.process.running]
+        if not running or len(running) >= running[0].majority:
+            return ()
+
+        for server in voters:
+            if server not in running:
+                server.step_down("removed")
+                server.suffrage = "none"
+        return tuple(server.host for server in running)
+
     def bootstrap(self) -> None:
         """Put the cluster into its steady state. Call this once, before the run.
 

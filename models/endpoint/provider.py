@@ -39,6 +39,11 @@ class Provider(ManagerOf[Store]):
         """Always ``promote``: only the total failover time is known."""
         return "promote"
 
+    @property
+    def is_run_by_provider(self) -> bool:
+        """True: users have no access to its servers' hosts."""
+        return True
+
     def set_runbook(self, runbook: Runbook) -> None:
         """Start monitoring the master."""
         endpoint = self.infra.design.endpoint[self.store.name]

@@ -23,6 +23,7 @@ from sengu.sim.network import Network
 from sengu.sim.packet_loss import LossyConnection, interpolate_wait_s, p_silence, silence_s
 from sengu.sim.state import Entity, computed
 from sengu.sim.trace import Trace
+from sengu.sim.watch import Watch
 
 _CLOSED_AFTER_S: Final = 5.0
 
@@ -99,6 +100,9 @@ class EtcdCluster(Entity):
         self.members = {host: Member(processes[host], network, self.keys, spec) for host in hosts}
         self._connect(network)
 
+        nobody: list[Member] = []
+        Watch(kernel, f"{self.path}/returned", self._find_returned, self._add_back, nobody)
+
     def connections(self, client: Process) -> tuple[Connection, ...]:
         """Create a client's connections to the members, initially closed."""
         return tuple(Connection(client, self.network, member) for member in self.members.values())
@@ -150,6 +154,38 @@ class EtcdCluster(Entity):
             return "leader" if is_complete else "members missing"
 
         return Lane(self.path, self.path, state)
+
+    def force_new_cluster(self) -> tuple[str, ...]:
+        """Remove the members that are down if they are the majority, and return the others.
+
+        This is the effect of ``--force-new-cluster`` on one survivor, and of ``member add`` for the
+        others. The keys and leases stay. Operators empty a removed member before they add it back,
+        since the removed ones form a second cluster if they cannot reach a survivor. Measurements:
+        ``tests/fidelity/data/lost-majority``.
+        """
+        running = [member for member in self.members.values() if member.takes_part]
+        if not running or len(running) >= running[0].majority:
+            return ()
+
+        for member in self.members.values():
+            if member in running:
+                member.on_start()
+            else:
+                member.step_down("removed")
+                member.is_removed = True
+        return tuple(member.host for member in running)
+
+    def _find_returned(self) -> list[Member]:
+        removed = [member for member in self.members.values() if member.is_removed]
+        if not removed or (leader := self.leader) is None:
+            return []
+        running = (member for member in removed if member.process.running)
+        return [member for member in running if self.network.route(leader.host, member.host).tcp]
+
+    def _add_back(self, members: list[Member]) -> None:
+        for member in members:
+            member.is_removed, member.term = False, 0
+            member.process.record("member-added")
 
     def bootstrap(self, leader: str = "") -> None:
         """Put the cluster into its steady state; call this once, before the run.

@@ -30,6 +30,7 @@ class Member(Entity):
     """One etcd member.
 
     Attributes:
+        is_removed: whether operators have rebuilt the cluster without it, and not added it back.
         known_leader: the member that it considers the leader, possibly itself.
         stale_items: its keys when it lost the leader; None while it is in sync.
         heard_at_ns: the time of the last heartbeat; valid only after heartbeats have stopped.
@@ -46,6 +47,7 @@ class Member(Entity):
     exit_timer: Final[Timer]
     others: tuple[Member, ...] = state(())
     connections: tuple[LossyConnection, ...] = state(())
+    is_removed: bool = state(False)
     role: Role = state("follower")
     term: int = state(0)
     known_leader: Member | None = state(None)
@@ -97,9 +99,14 @@ class Member(Entity):
 
     # Current state -----------------------------------------------------------------------------
 
+    @property
+    def takes_part(self) -> bool:
+        """Whether it is running, and a member of the cluster."""
+        return self.process.running and not self.is_removed
+
     def reaches(self, other: Member) -> bool:
         """Return whether the two members can exchange messages now."""
-        if not (self.process.running and other.process.running):
+        if not (self.takes_part and other.takes_part):
             return False
         route = self.network.route(self.host, other.host)
         return route.tcp and not self.connections[self.others.index(other)].stalled
@@ -107,13 +114,14 @@ class Member(Entity):
     @property
     def majority(self) -> int:
         """The size of a quorum, including this member."""
-        return (len(self.others) + 1) // 2 + 1
+        others = sum(not other.is_removed for other in self.others)
+        return (others + 1) // 2 + 1
 
     @computed
     def has_quorum(self) -> bool:
         """Whether the member is running and can reach enough members to commit as the leader."""
         reached = sum(1 for other in self.others if self.reaches(other))
-        return self.process.running and reached + 1 >= self.majority
+        return self.takes_part and reached + 1 >= self.majority
 
     @computed
     def heartbeat_source(self) -> Member | None:
@@ -198,7 +206,7 @@ class Member(Entity):
 
     @property
     def _is_leaderless(self) -> bool:
-        return self.process.running and self.role != "leader" and self.heartbeat_source is None
+        return self.takes_part and self.role != "leader" and self.heartbeat_source is None
 
     def _may_campaign(self) -> bool:
         return self._is_leaderless and self._may_win()

@@ -158,9 +158,8 @@ class Connection:
             return latency_ns
         latency_ns += self._round_trip_ns(member.host, leader.host)
         if kind == "write":
-            followers = sorted(
-                self._round_trip_ns(leader.host, peer.host) for peer in leader.others
-            )
+            peers = (peer for peer in leader.others if not peer.is_removed)
+            followers = sorted(self._round_trip_ns(leader.host, peer.host) for peer in peers)
             host = leader.process.host
             latency_ns += host.fsync_ns
             if followers:

@@ -122,6 +122,11 @@ class GaleraManager(ManagerOf[GaleraStore]):
         )
 
     @property
+    def fails_over_by_quorum(self) -> bool:
+        """True: only a primary component accepts writes."""
+        return True
+
+    @property
     def demotes_second_master(self) -> bool:
         """Always true: when two primary components merge, the older one aborts and resyncs."""
         return True

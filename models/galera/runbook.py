@@ -33,6 +33,10 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
         """Make the proxies route to this node."""
         self.request_switchover(server)
 
+    def force_promotion(self, server: Server) -> None:
+        """Bootstrap a second primary component. The older one aborts when the two meet."""
+        _bootstrap(self.store.servers[server.address])
+
     def drop_clients(self, old: Server) -> None:
         """Kill the node's client connections, which a proxy would leave open."""
         cli, node = f"mysql -h {old.process.host.name}", self.store.servers[old.address]

@@ -127,6 +127,11 @@ class GroupManager(ManagerOf[GroupStore]):
         """Whether a switchover is in progress."""
         return self.switchover_timer.is_pending
 
+    @property
+    def fails_over_by_quorum(self) -> bool:
+        """True: only a group with a quorum has a primary."""
+        return True
+
     def request_switchover(self, replica: Server) -> bool:
         """Run ``group_replication_set_as_primary()``, which makes the old primary read-only.
 

@@ -29,6 +29,11 @@ class GroupRunbook(RunbookOf[GroupStore]):
         """Return the running secondaries."""
         return self.store.spares
 
+    def list_survivors(self) -> list[GroupMember]:
+        """Return the running servers that accept no writes, even those outside the group."""
+        running = filter(_is_up, self.store.servers.values())
+        return [server for server in running if not server.accepts_writes]
+
     def has_caught_up(self, server: Server) -> bool:
         """Return whether the member is ONLINE; the group waits for pending transactions."""
         return self.store.servers[server.address].member_state == "ONLINE"
@@ -73,6 +78,19 @@ class GroupRunbook(RunbookOf[GroupStore]):
             )
         self._rejoin_servers()
 
+    def force_promotion(self, server: Server) -> None:
+        """Start a new group on this server. The manual requires that the old one stops first."""
+        chosen = self.store.servers[server.address]
+        for member in self.store.servers.values():
+            if member.view is not None:
+                self.group.detectors[member.address].disconnect()
+        self._bootstrap(chosen)
+        self._rejoin_servers()
+
+    def take_back(self, server: Server, master: Server) -> None:
+        """Add the server to the new group."""
+        self._rejoin_servers()
+
     def _stop_stuck_member(self) -> None:
         """Take out a member that expels nobody. Members cannot be forced while it gives quorum."""
         stuck = self.group.stuck_member
@@ -104,11 +122,23 @@ class GroupRunbook(RunbookOf[GroupStore]):
         joining = self.group.joining
         return tuple(
             server.address
-            for server in self.store.servers.values()
+            for server in self.manager.select_present(self.store.servers.values())
             if _is_up(server)
             and server.view is None
             and not joining[server.address].is_auto_joining
+            and not self._would_fail_to_join(server)
         )
+
+    def _would_fail_to_join(self, server: GroupMember) -> bool:
+        """Return whether a careful operator leaves a read-only server alone in a partition.
+
+        A failed start would make it writable; see `GroupMember.run_standalone`.
+        """
+        if not (self.manager.has_disaster_recovery and self.group.is_alive):
+            return False
+        members = (self.store.servers[address] for address in self.group.agreed.members)
+        is_cut_off = not all(server.is_linked_to(member.process) for member in members)
+        return is_cut_off and server.super_read_only
 
     def reconfigure(self) -> None:
         """Add the servers outside the group back to it, bootstrapping it first if necessary."""

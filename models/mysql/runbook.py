@@ -136,7 +136,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         commands = (template.format(host) for template in templates)
         self.execute(partial(_make_master, master), *self._catch_up_commands(master), *commands)
 
-        for other in self.store.servers.values():
+        for other in self.manager.select_present(self.store.servers.values()):
             if other is not master and _is_up(other):
                 position = "MASTER_AUTO_POSITION=1" if self._has_gtids else "$AT"
                 command = _FOLLOW.format(other.process.host.name, host, position)
@@ -145,6 +145,15 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         self._run_hook(REGISTER_SCRIPT, old, master)
         self.manager.restart(master)
         self.final_commands = self.manager.restart_commands(master)
+
+    def force_promotion(self, server: Server) -> None:
+        """Promote a server as usual; no monitor is asked."""
+        self.promote(server)
+
+    def take_back(self, server: Server, master: Server) -> None:
+        """Stop the server's writes, and rebuild it from the master."""
+        self.store.servers[server.address].set_read_only(True)
+        self.reconfigure()
 
     def _run_hook(self, script: str, old: MySqlServer, new: MySqlServer) -> None:
         """Run a script that changes the master's name, with the arguments of mysqlfailover.
@@ -232,7 +241,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def _detached_servers(self, master: MySqlServer) -> list[MySqlServer]:
         """Return the other running servers that accept writes, or do not follow ``master``."""
         detached = []
-        for server in self.store.servers.values():
+        for server in self.manager.select_present(self.store.servers.values()):
             if server is master or not _is_up(server):
                 continue
             if server.master is not master or server.accepts_writes or _has_stopped_thread(server):
@@ -251,7 +260,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def reconfigure(self) -> None:
         """Clone detached servers from the master, publish the replica's name, restart monitors.
 
-        If there are two masters, operators keep the one that clients write to, regardless of which
+        If there are two masters, operators keep the one that clients have used, regardless of which
         was promoted last. The other master's clients are disconnected first, so that they look the
         name up again. A server that cannot reach the master is left for a later attempt.
         """
@@ -295,16 +304,24 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def _choose_surviving_master(self) -> None:
         """If there are two masters, keep the one with more client writes.
 
-        A promoted server that is broken always loses to one that accepts writes.
+        A promoted server that is broken always loses to one that accepts writes. With disaster
+        recovery, operators count the writes so far; otherwise, those that arrive now.
         """
-        masters = [server for server in self.store.servers.values() if server.accepts_writes]
+        masters = self.manager.select_present(self.store.writable_masters)
         current = self.store.authoritative
         is_broken = current is not None and current.process.latent_noticed
         must_choose = len(masters) > 1 or (masters and is_broken)
         if not must_choose:
             return
 
-        busiest = max(masters, key=lambda server: (server.attempted_per_s, server is current))
+        def weigh(server: MySqlServer) -> tuple[int, float, bool]:
+            others = [other for other in masters if other is not server]
+            writes = 0
+            if self.manager.has_disaster_recovery and all(each.is_master for each in masters):
+                writes = round(self.store.count_exclusive_writes(server, others))
+            return writes, server.attempted_per_s, server is current
+
+        busiest = max(masters, key=weigh)
         if busiest is not current:
             self.store.make_authoritative(busiest)
 

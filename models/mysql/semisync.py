@@ -111,9 +111,15 @@ class SemiSync(Entity):
         return count >= self.server.spec.rpl_semi_sync_master_wait_for_slave_count
 
     @property
+    def acks(self) -> int:
+        """The number of replicas that are currently acknowledging transactions."""
+        return sum(slave.io_thread.is_receiving for slave in self._slaves)
+
+    @property
     def has_enough_acks(self) -> bool:
         """Whether enough replicas are currently acknowledging transactions."""
-        return self._meets_wait_count(slave.io_thread.is_receiving for slave in self._slaves)
+        server = self.server
+        return server.meets_quorum(self.acks, server.spec.rpl_semi_sync_master_wait_for_slave_count)
 
     @property
     def _has_too_few_slaves(self) -> bool:

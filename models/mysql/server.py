@@ -154,6 +154,17 @@ class MySqlServer(Transactions):
         return commits_wait and not self.read_only
 
     @property
+    def write_quorum(self) -> int:
+        """The number of acknowledgements for which semi-sync makes a commit wait."""
+        is_active = self.semisync.enabled and self.semisync.on
+        return self.spec.rpl_semi_sync_master_wait_for_slave_count if is_active else 0
+
+    @property
+    def acknowledging_replicas(self) -> int:
+        """The number of semi-synchronous replicas that are receiving."""
+        return self.semisync.acks
+
+    @property
     def blocking_disk(self) -> str:
         """The host of the stalled disk: its own, or that of a replica that it waits for."""
         if self.has_stalled_disk or not self.semisync.blocks_commits:

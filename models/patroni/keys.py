@@ -21,13 +21,15 @@ class PatroniKeys(NamedTuple):
     """The DCS of one Patroni cluster.
 
     ``servers`` are the DCS server processes by host, and ``servers_label`` is what messages call
-    them. ``client`` creates the DCS client for a Patroni process.
+    them. ``client`` creates the DCS client for a Patroni process. ``rebuild`` restores a lost
+    majority, and returns the members that are left; it is None if a provider runs the DCS.
     """
 
     keys: LeasedKeys
     servers: Mapping[str, Process]
     client: Callable[[Process], Dcs]
     servers_label: str
+    rebuild: Callable[[], tuple[str, ...]] | None = None
 
     def survives_loss_of(self, host: str) -> bool:
         """Return whether the servers would keep a quorum without this host."""
@@ -62,7 +64,7 @@ def _build_etcd_keys(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
         )
 
     servers = {host: member.process for host, member in etcd.members.items()}
-    return PatroniKeys(etcd.keys, servers, client, "etcd members")
+    return PatroniKeys(etcd.keys, servers, client, "etcd members", etcd.force_new_cluster)
 
 
 def _build_kubernetes_keys(
@@ -102,4 +104,4 @@ def _build_consul_keys(consul: ConsulCluster, spec: PatroniSpec) -> PatroniKeys:
         )
 
     servers = {host: server.process for host, server in consul.servers.items()}
-    return PatroniKeys(keys, servers, client, "Consul servers")
+    return PatroniKeys(keys, servers, client, "Consul servers", consul.recover_peers)

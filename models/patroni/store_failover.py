@@ -1,11 +1,13 @@
 """The Patroni processes of a PostgreSQL cluster, as its failover manager."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import ClassVar, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.network.connection import Port
 from sengu.models.base.network.server import Server
+from sengu.models.base.people.on_call import OnCall
+from sengu.models.base.people.operator import Operator
 from sengu.models.base.spec.commands import Command
 from sengu.models.base.stores.cause import NO_CAUSE, Cause
 from sengu.models.base.stores.failover import ManagerOf, describe_lost_majority
@@ -14,10 +16,12 @@ from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.patroni.commands import PATRONI_COMMANDS
 from sengu.models.patroni.keys import PatroniKeys, build_patroni_keys
+from sengu.models.patroni.manual_control import ManualControl
 from sengu.models.patroni.patroni import Patroni
 from sengu.models.patroni.spec import PatroniSpec, TagsSpec
 from sengu.models.patroni.system import PATRONICTL
 from sengu.models.postgresql.store import PostgresqlStore
+from sengu.sim.state import hidden
 lazy from sengu.models.base.spec.health_checks import CheckOption
 
 _STABLE_ROLES: Final = ("primary", "replica")
@@ -31,6 +35,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     spec: Final[PatroniSpec]
     dcs_cluster: Final[PatroniKeys]
     patronis: Final[dict[str, Patroni]]
+    manual_control: ManualControl | None = hidden(None)
 
     def __init__(self, infra: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
         """Start the processes in the steady state, with their cycles aligned to the leader's."""
@@ -178,6 +183,35 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     def is_listening(self, program: Patroni) -> bool:
         """Return whether the member's REST API is listening."""
         return program.api.listening
+
+    @property
+    def fails_over_by_quorum(self) -> bool:
+        """True: a primary needs the leader key."""
+        return True
+
+    @property
+    def is_run_by_provider(self) -> bool:
+        """Whether the DCS is Kubernetes' API."""
+        return self.dcs_cluster.rebuild is None
+
+    def restore_quorum(self, operator: Operator) -> bool:
+        """Rebuild the DCS from its surviving members, if most of them are down."""
+        rebuild = self.dcs_cluster.rebuild
+        survivors = rebuild() if rebuild is not None else ()
+        if survivors:
+            operator.record("rebuilds-cluster", members=" ".join(survivors))
+        return bool(survivors)
+
+    def overrule(self, master: Server) -> None:
+        """Keep every Patroni from changing roles until the new primary has the leader key."""
+        assert self.manual_control is not None
+        self.manual_control.begin(self.store.servers[master.address])
+
+    def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterable[Operator]:
+        """Let the operators take control in a disaster."""
+        if on_call is not None and self.has_disaster_recovery:
+            self.manual_control = ManualControl(self.store, self.patronis)
+        return super().assign_operators(infra, on_call)
 
     @property
     def demotes_second_master(self) -> bool:

@@ -66,6 +66,11 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             if self.manager.may_promote(server)
         ]
 
+    def list_survivors(self) -> Sequence[Server]:
+        """Return the working standbys, even those that the manager would not promote."""
+        standbys = (each for each in self.store.spares if each.is_ready and each.in_recovery)
+        return [*self.ranked_replicas(), *standbys]
+
     def has_caught_up(self, server: Server) -> bool:
         """Return whether the standby is still receiving from its primary."""
         return self.store.servers[server.address].receiver.is_streaming
@@ -103,6 +108,23 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
                 )
                 self.execute(partial(other.stop, "fast"), stop_command, undo=undo_command)
         self.successor = self.store.servers[server.address]
+
+    def force_promotion(self, server: Server) -> None:
+        """Take the cluster from its manager, run ``pg_ctl promote``, and repoint the standbys."""
+        chosen = self.store.servers[server.address]
+        self.manager.overrule(chosen)
+        chosen.promote()
+        for other in self.manager.select_present(self.store.servers.values()):
+            if other is not chosen:
+                other.follow(chosen)
+            if other is not chosen and other.is_master and other.process.running:
+                self.take_back(other, chosen)
+
+    def take_back(self, server: Server, master: Server) -> None:
+        """Rebuild the server from the primary, unless the manager does so."""
+        if not self.manager.demotes_second_master:
+            servers = self.store.servers
+            servers[server.address].rebuild(servers[master.address])
 
     @property
     def _may_promote(self) -> bool:
@@ -165,7 +187,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         demotes = self.manager.demotes_second_master
         return tuple(
             server.address
-            for server in self.store.servers.values()
+            for server in self.manager.select_present(self.store.servers.values())
             if server is not primary and server.process.running
             if server.receiver.diverged_from is not None
             or not (demotes or server.primary is primary)

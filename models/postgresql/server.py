@@ -201,12 +201,21 @@ class PostgresqlServer(ReplicatedData):
     @computed
     def _has_enough_sync_standbys(self) -> bool:
         """Whether enough synchronous standbys are receiving to confirm a commit."""
+        return not self.lacks_replicas
+
+    @property
+    def write_quorum(self) -> int:
+        """The number of synchronous standbys for which a commit waits."""
+        if not self.synchronous_standby_names or self.spec.synchronous_commit in ("local", "off"):
+            return 0
+        return self.synchronous_number
+
+    @property
+    def acknowledging_replicas(self) -> int:
+        """The number of synchronous standbys that are receiving."""
         names = self.synchronous_standby_names
-        if not names or self.spec.synchronous_commit in ("local", "off"):
-            return True
         receiving = {sender.standby.address for sender in self.senders if sender.is_streaming}
-        counted = receiving if "*" in names else receiving & set(names)
-        return len(counted) >= self.synchronous_number
+        return len(receiving if "*" in names else receiving & set(names))
 
     @property
     def is_streaming(self) -> bool:

@@ -149,10 +149,18 @@ class RedisRunbook(RunbookOf[RedisStore]):
         if promoted := self.manager.force_failover(server):
             return promoted
 
+        self.force_promotion(server)
+        return server
+
+    def force_promotion(self, server: Server) -> None:
+        """Send REPLICAOF NO ONE, and point the other servers and the manager to this one."""
         self._promote_manually(server)
         self.manager.restart(server)
         self.restore_service()
-        return server
+
+    def take_back(self, server: Server, master: Server) -> None:
+        """Send REPLICAOF and CLIENT KILL."""
+        self._repoint(self.store.servers[server.address], self.store.servers[master.address])
 
     def _promote_manually(self, server: Server) -> None:
         master = self.store.servers[server.address]
@@ -166,7 +174,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
             command = f"{cli} REPLICAOF NO ONE"
         self.execute(partial(self.make_master, master), command, f"{cli} CONFIG REWRITE")
 
-        for other in servers:
+        for other in self.manager.select_present(servers):
             if other is not master and other.process.running:
                 self._repoint(other, master)
 
@@ -260,7 +268,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
         Each Sentinel runs its script once, and the script fails if Consul has no leader.
         """
         name = self.store.spec.published
-        masters = self.store.writable_masters
+        masters = self.manager.select_present(self.store.writable_masters)
         if name is None or self.consul is None or len(masters) != 1:
             return False
 
@@ -270,7 +278,8 @@ class RedisRunbook(RunbookOf[RedisStore]):
     def restore_service(self) -> None:
         """Correct the master's name."""
         if self.is_name_stale() and self.store.spec.published and self.consul is not None:
-            host = self.store.writable_masters[0].process.host.name
+            (master,) = self.manager.select_present(self.store.writable_masters)
+            host = master.process.host.name
             api = self.consul.http(host)
             api.register_node(self.store.spec.published, host, lambda status: None)
 
@@ -287,7 +296,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
         return tuple(
             server.address
-            for server in self.store.servers.values()
+            for server in self.manager.select_present(self.store.servers.values())
             if server.process.running and server.role == "master" and server is not self.chosen
         )
 

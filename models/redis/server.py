@@ -110,8 +110,18 @@ class RedisServer(ReplicatedData):
             and not self.loading
             and not self.process.latent_noticed
             and not (self.fenced or self.stopping)
-            and self.good_replicas >= self.spec.min_replicas_to_write
+            and not self.lacks_replicas
         )
+
+    @property
+    def write_quorum(self) -> int:
+        """The value of ``min-replicas-to-write``."""
+        return self.spec.min_replicas_to_write
+
+    @property
+    def acknowledging_replicas(self) -> int:
+        """The number of replicas with a recent ACK."""
+        return self.good_replicas
 
     @property
     def has_stalled_disk(self) -> bool:
@@ -121,7 +131,7 @@ class RedisServer(ReplicatedData):
     @property
     def refusal(self) -> Refusal:
         """The reason why a running master acknowledges no writes, and the responsible option."""
-        if self.good_replicas < self.spec.min_replicas_to_write:
+        if self.lacks_replicas:
             return Refusal(
                 "has too few replicas in sync", key="min-replicas", option="min_replicas_to_write"
             )

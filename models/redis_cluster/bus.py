@@ -168,6 +168,15 @@ class Bus(Entity):
         failover = partial(node.ask_for_votes, forced=True)
         self.kernel.call_at(self.last_command_ns, self.rank, failover)
 
+    def take_over(self, node: Node) -> None:
+        """Send CLUSTER FAILOVER TAKEOVER to a replica, and run the nodes until they settle."""
+        self.wake()
+        node.take_over()
+        if not self.is_active and not all(each.is_settled for each in self._responsive_nodes):
+            self._catch_up(self.kernel.now)
+            self.is_active = True
+            self._schedule_tick()
+
     def _apply_pending_loss(self) -> None:
         """Replay the PINGs from before and during a loss of contact, and apply the loss."""
         self.suspicion_call = None

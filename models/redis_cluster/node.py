@@ -230,8 +230,10 @@ class Node(Entity):
     def _has_settled(self, view: View) -> bool:
         shard_index = view.node.shard_index
         if view.is_reachable:
-            agreed = view.node.owners[shard_index].epoch == self.owners[shard_index].epoch
-            return agreed and view.flag == "ok"
+            claimed, known = view.node.owners[shard_index], self.owners[shard_index]
+            # Only the new owner's own PING updates a node, so one that is cut off from it stays.
+            cannot_learn = claimed.epoch > known.epoch and claimed.node is not view.node
+            return (claimed.epoch == known.epoch or cannot_learn) and view.flag == "ok"
         if view.flag == "pfail":
             reports = sum(
                 master.node.get_flag(view.node) != "ok" for master in self._reachable_masters
@@ -651,8 +653,11 @@ class Node(Entity):
             self._become_master(Owner(request.epoch, self))
 
     def take_over(self) -> None:
-        """Become the master without a vote (CLUSTER FAILOVER TAKEOVER)."""
+        """Become the master without a vote (CLUSTER FAILOVER TAKEOVER), in a new epoch."""
         self.epoch += 1
+        for view in self.others:
+            if view.is_reachable:
+                view.node.epoch = max(view.node.epoch, self.epoch)
         self._become_master(Owner(self.epoch, self))
 
     def grant_vote(self, request: Request, now: int) -> bool:

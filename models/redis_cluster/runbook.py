@@ -28,6 +28,13 @@ class ShardRunbook(RedisRunbook):
         """Start the node; it learns of its successor before it accepts writes."""
         old.process.start()
 
+    def force_promotion(self, server: Server) -> None:
+        """Send CLUSTER FAILOVER TAKEOVER, which needs neither the master nor any vote."""
+        self.nodes.bus.take_over(self.nodes.nodes[server.address])
+
+    def take_back(self, server: Server, master: Server) -> None:
+        """Do nothing: the node learns of its successor from the others."""
+
     def restore_from_authoritative(self) -> None:
         """Promote a replica if the owner of the slots does not respond."""
         replica = self.reachable_candidate()
@@ -35,10 +42,18 @@ class ShardRunbook(RedisRunbook):
             self.promote(replica)
 
     def misconfigured_servers(self) -> tuple[str, ...]:
-        """Return the master if it shares a host with another master and a failback is possible."""
+        """Return the master if it shares a host with another master and a failback is possible.
+
+        A careful operator does not fail back to a server that some clients cannot reach.
+        """
         master, first = self.nodes.elected_owner.node.server, self.store.first_master
         can_fail_back = first is not master and self.store.links[first.address].is_receiving
-        return (master.address,) if can_fail_back and self.nodes.master_shares_host else ()
+        if not (can_fail_back and self.nodes.master_shares_host):
+            return ()
+
+        clients = (pool.process for pool in self.manager.access.pools)
+        must_wait = self.manager.has_disaster_recovery and not all(map(first.is_linked_to, clients))
+        return () if must_wait else (master.address,)
 
     def reconfigure(self) -> None:
         """Fail back to the original master."""

@@ -171,7 +171,7 @@ class ShardManager(ManagerOf[Shard]):
         if self.elected_owner.node.is_responsive:
             self.bus.request_switchover(node)
         else:
-            node.take_over()
+            self.bus.take_over(node)
         return True
 
     def switchover_commands(self, replica: Server) -> tuple[str, ...]:

@@ -4,7 +4,7 @@ The talk's operator moves a Sentinel to the other host after each failover. The 
 demotes a second master if no Sentinel does.
 """
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.hosts.infrastructure import Infrastructure, ProcessTable
 from sengu.models.base.people.on_call import REJOIN, OnCall
@@ -17,6 +17,9 @@ from sengu.models.sentinel.spec import SentinelSpec
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.watch import Watch
+
+if TYPE_CHECKING:
+    from sengu.models.sentinel.store_failover import Sentinels
 
 
 class SentinelMover(Entity):
@@ -142,11 +145,12 @@ class SentinelMover(Entity):
                 sentinel.reset()
 
 
-def rejoin_second_master(on_call: OnCall, store: RedisStore, group: SentinelGroup) -> None:
+def rejoin_second_master(on_call: OnCall, sentinels: Sentinels) -> None:
     """Add an alert for a second master that no Sentinel demotes."""
+    store, group = sentinels.store, sentinels.group
 
     def masters() -> list[RedisServer]:
-        servers = store.servers.values()
+        servers = sentinels.select_present(store.servers.values())
         return [server for server in servers if server.process.running and server.role == "master"]
 
     def has_two_masters() -> bool:
@@ -157,6 +161,8 @@ def rejoin_second_master(on_call: OnCall, store: RedisStore, group: SentinelGrou
         answers = {
             sentinel.reported_master for sentinel in group.members if sentinel.process.running
         }
+        if sentinels.absentees is not None and (promoted := sentinels.absentees.unconfirmed_master):
+            answers = {promoted.address}
         if len(answers) != 1:
             operator.record("cannot-rejoin", reason="the Sentinels disagree")
             return True

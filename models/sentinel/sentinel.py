@@ -353,6 +353,12 @@ class Sentinel(Entity):
         self.event_loop.flush_config()
         self.client_view.publish_switch(address)
 
+    def repoint(self, address: str, epoch: int) -> None:
+        """Monitor the master that an operator names, with this configuration epoch."""
+        self.adopt_epoch(max(epoch, self.current_epoch))
+        self.config_epoch = epoch
+        self.switch_master(address)
+
     def adopt_epoch(self, epoch: int) -> None:
         """Adopt a higher epoch."""
         self.current_epoch = epoch

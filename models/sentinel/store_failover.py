@@ -19,6 +19,7 @@ from sengu.models.base.system import Lane
 from sengu.models.redis.instance import create_instances
 from sengu.models.redis.server import RedisServer
 from sengu.models.redis.store import RedisStore
+from sengu.models.sentinel.absent import AbsentSentinels
 from sengu.models.sentinel.commands import SENTINEL_COMMANDS
 from sengu.models.sentinel.group import SentinelGroup
 from sengu.models.sentinel.operators import SentinelMover, rejoin_second_master
@@ -28,7 +29,7 @@ from sengu.models.sentinel.subscription import SubscriptionToAll, SubscriptionTo
 from sengu.models.sentinel.timers import HELLO_NS
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.network import Network
-from sengu.sim.state import hidden
+from sengu.sim.state import hidden, state
 from sengu.sim.timer import Timer
 
 _RETYPE_NS: Final = 3 * NS_PER_S
@@ -50,6 +51,8 @@ class Sentinels(ManagerOf[RedisStore]):
     retyping: Final[Timer]
     unseen_master: Server | None = hidden(None)
     """The master that an operator promoted while no Sentinel was running."""
+    absentees: AbsentSentinels | None = state(None)
+    """With disaster recovery: the Sentinels that have missed a manual promotion."""
     rebooted_hosts: frozenset[str] = hidden(frozenset())
     """With ``asks-sentinel-at-boot``: the hosts whose Redis has not started since their boot."""
 
@@ -204,6 +207,12 @@ class Sentinels(ManagerOf[RedisStore]):
         """Return whether most running Sentinels report another master."""
         reported = [sentinel.reported_master for sentinel in self._iter_running()]
         return 2 * reported.count(server.address) < len(reported)
+
+    def was_replaced(self, master: Server) -> bool:
+        """Return whether the newest configuration names another master."""
+        newest = max(self.group.members, key=lambda sentinel: sentinel.config_epoch)
+        announced = self.absentees.unconfirmed_master if self.absentees is not None else None
+        return master.address != (announced.address if announced else newest.current_master)
 
     @property
     def retained_state(self) -> Mapping[str, object]:
@@ -432,11 +441,13 @@ class Sentinels(ManagerOf[RedisStore]):
         self.unseen_master = None if is_seen else master
 
         epoch = max(sentinel.current_epoch for sentinel in self.group.members) + 1
+        if self.absentees is not None:
+            self.absentees.announce(master, epoch)
+            return
+
         for sentinel in self._iter_running():
             if sentinel.master != master.address:
-                sentinel.adopt_epoch(epoch)
-                sentinel.config_epoch = epoch
-                sentinel.switch_master(master.address)
+                sentinel.repoint(master.address, epoch)
 
     def assign_operators(self, infra: Infrastructure, on_call: OnCall | None) -> Iterator[Operator]:
         """Yield the operator that moves Sentinels, if any, and set up the alerts."""
@@ -448,7 +459,9 @@ class Sentinels(ManagerOf[RedisStore]):
             yield mover.operator
 
         if on_call is not None:
-            rejoin_second_master(on_call, self.store, self.group)
+            if self.has_disaster_recovery:
+                self.absentees = AbsentSentinels(self.group)
+            rejoin_second_master(on_call, self)
             if not self.has_manual_failover:
                 job = f"{PROMOTE}/{self.store.name}"
                 on_call.add_alert(job, self._needs_forced_failover, self._rescue)

@@ -53,8 +53,8 @@ def list_remarks(trial: Trial, outlook: TrialOutlook | None = None) -> Iterator[
             whole_seconds = (record.time_ns - trial.start_ns) // NS_PER_S
             at = format_duration(whole_seconds * NS_PER_S)
             yield (
-                f"the incident escalated at {at}: it outlasted the faults and the on-call "
-                "operator's remedies. Its repair time is assumed (people.escalation)"
+                f"the incident escalated at {at}: the on-call operator's remedies did not end it. "
+                "Its repair time is assumed (people.escalation)"
             )
 
     failures = describe_failures(trial.world)

@@ -53,6 +53,8 @@ def read_rest_state(world: World, subjects: Container[str] | None = None) -> Res
         texts = sorted(json.dumps(view) for view in views.values() if view is not None)
         details.append(f"monitors {store} {texts}")
         details += (f"diverged {address}" for address in manager.store.diverged_replicas)
+        servers = manager.store.servers.values()
+        details += (f"lifted {each.address}" for each in servers if each.quorum_limit is not None)
         if subjects is not None:
             is_served = all(pool.success_share >= 1.0 for pool in world.service.pools[store])
             details.append(f"service {store} {manager.is_protected} {is_served}")

@@ -10,7 +10,7 @@ from sengu.experiments.simulation.world.callees import Callees
 from sengu.experiments.simulation.world.faults import draw_faults, replay_faults
 from sengu.experiments.simulation.world.kinds import CLUSTERS, FRONTS, MANAGERS, STORES, StoreKind
 from sengu.experiments.simulation.world.lookups import Directory, published_names
-from sengu.experiments.simulation.world.operators import start_operators, switch_over
+from sengu.experiments.simulation.world.operators import OnCallCrews, start_operators, switch_over
 from sengu.experiments.simulation.world.patch_days import schedule_planned_work
 from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps
 from sengu.experiments.simulation.world.pod_operations import (
@@ -103,7 +103,7 @@ def build_world(
         service=ServiceState(kernel, design, infra.network, managers, applications, published),
         board=board,
         targets=targets,
-        crews=tuple(group for group in (crew, on_call) if group is not None),
+        crews=(crew, *on_call) if crew is not None and on_call is not None else (),
         sources=sources,
         boot_sources=boot_sources,
         swaps=swaps,
@@ -151,7 +151,7 @@ def _start_runbook_users(
     infra: Infrastructure,
     kinds: Mapping[str, StoreKind],
     profile: ProfileSpec,
-    on_call: Crew | None,
+    on_call: OnCallCrews | None,
 ) -> None:
     """Start operators, providers and scripts, which all act on a store through its runbook."""
     runbooks = world.runbooks
@@ -293,8 +293,8 @@ def _build_names(infra: Infrastructure, consul: ConsulCluster | None) -> Names |
 
 def _build_crews(
     kernel: Kernel, profile: ProfileSpec, trace: Trace
-) -> tuple[Crew | None, Crew | None]:
-    """Return the crew that repairs machines, and the on-call crew that fixes software."""
+) -> tuple[Crew | None, OnCallCrews | None]:
+    """Return the crew that repairs machines, and the on-call operators, who fix software."""
     people = profile.people
     if people is None:
         return None, None
@@ -307,7 +307,8 @@ def _build_crews(
 
     decisions = dict.fromkeys(FAILOVER_JOBS, people.manual_failover)
     on_call = crew("on-call", people.restart, decisions)
-    return repair_crew, on_call
+    recovery = crew("on-call/recovery", people.manual_failover, {})
+    return repair_crew, OnCallCrews(on_call, recovery)
 
 
 def _create_script_processes(infra: Infrastructure) -> None:

@@ -1,11 +1,12 @@
 """Operators of a world: paging, escalation, restoring redundancy, planned switchovers."""
 
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps, Switchovers
 from sengu.experiments.simulation.world.restoration import restore_service
 from sengu.experiments.simulation.world.service_state import ServiceState
+from sengu.experiments.simulation.world.workarounds import Workarounds
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.base.hosts.infrastructure import Infrastructure
 from sengu.models.base.hosts.process import Process
@@ -83,10 +84,18 @@ class RedundancyRestorer:
         return can_restore
 
 
+class OnCallCrews(NamedTuple):
+    """The on-call operators, as the crews for their ordinary jobs and for disaster recovery."""
+
+    ordinary: Crew
+    recovery: Crew
+
+
 def start_operators(
-    world: World, infra: Infrastructure, people: PeopleSpec | None, crew: Crew | None
+    world: World, infra: Infrastructure, people: PeopleSpec | None, crews: OnCallCrews | None
 ) -> None:
-    """Start the operators of the design. ``crew`` is the on-call crew of the profile."""
+    """Start the operators of the design. ``crews`` are the on-call operators of the profile."""
+    crew = crews.ordinary if crews is not None else None
     runbooks = world.runbooks
     spec = infra.design.operator or (DEFAULT_OPERATOR if crew is not None else None)
     if spec is None:
@@ -94,11 +103,15 @@ def start_operators(
 
     on_call = None
     restore = spec.restore_redundancy
-    if people is not None and crew is not None and spec.on_call:
-        on_call = OnCall(crew, spec, infra.trace, world.board, [])
+    if people is not None and crews is not None and spec.on_call:
+        on_call = OnCall(crews.ordinary, spec, infra.trace, world.board, [])
         restore = restore or DAILY_CHECK
         _attend_dead_programs(world, on_call, restore)
-        _start_escalation_team(world, on_call, people)
+        workarounds = None
+        if spec.disaster_recovery:
+            has_fault = partial(_awaits_repair, world)
+            workarounds = Workarounds(world, on_call, crews.recovery, restore, has_fault)
+        _start_escalation_team(world, on_call, people, workarounds)
         if world.consul is not None:
             add_deregistration_alert(on_call, world.consul)
 
@@ -145,10 +158,21 @@ def switch_over(world: World, name: str, fenced: bool) -> None:
     world.switchovers[name].request_switchover(fenced=fenced)
 
 
-def _start_escalation_team(world: World, on_call: OnCall, people: PeopleSpec) -> None:
+def _start_escalation_team(
+    world: World, on_call: OnCall, people: PeopleSpec, workarounds: Workarounds | None
+) -> None:
+    """Escalate the harm that outlasts its faults, or that only a forced failover would end."""
+
+    def awaits_repair() -> bool:
+        return _awaits_repair(world) and not (workarounds and workarounds.needs_escalation())
+
+    def last_resort(team: Escalation) -> None:
+        if workarounds is not None and _awaits_repair(world):
+            workarounds.force_failovers(team)
+        else:
+            restore_service(world, team)
+
     find_harm = partial(_find_harm, world.service)
-    last_resort = partial(restore_service, world)
-    awaits_repair = partial(_awaits_repair, world)
     team = Escalation(on_call, people.escalation, find_harm, last_resort, awaits_repair)
     world.operators.append(team)
 
@@ -160,9 +184,10 @@ def _attend_clients(world: World, on_call: OnCall, runbook: Runbook) -> None:
     corrections = NameCorrections(runbook, world.board)
 
     def correct_names(operator: Operator) -> None:
-        if len(store.writable_masters) != 1:
+        masters = runbook.manager.select_present(store.writable_masters)
+        if len(masters) != 1:
             return
-        (master,) = store.writable_masters
+        (master,) = masters
         if runbook.manager.is_superseded(master):
             return
 

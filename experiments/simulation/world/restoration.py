@@ -23,6 +23,7 @@ def restore_service(world: World, team: Escalation) -> None:
     start_dead_programs(team, world.processes, world.runbooks.values())
 
     for name, runbook in sorted(world.runbooks.items()):
+        runbook.manager.abandoned = ()
         runbook.restore_from_authoritative()
         master = runbook.authoritative_server()
         if master is not None:
@@ -40,6 +41,15 @@ def restore_service(world: World, team: Escalation) -> None:
         elif process.enabled and not process.alive and team.attempts:
             team.record("starts", program=process.path)  # Its supervisor has not done so.
             process.start()
+
+
+def publish_masters(world: World) -> None:
+    """Point each store's name, configured address and virtual IP to its master."""
+    for name, runbook in sorted(world.runbooks.items()):
+        if len(runbook.store.writable_masters) == 1:
+            runbook.restore_service()
+            world.directory.static_addresses[name].write_all(*runbook.store.writable_masters)
+    _assign_addresses(world)
 
 
 def _assign_addresses(world: World) -> None:

@@ -29,7 +29,8 @@ class Server(Entity):
 
     ``address`` is the name by which other models refer to it. ``disconnections`` counts how often
     it has dropped its clients without restarting. ``role_listeners`` are called at each role
-    change.
+    change. ``quorum_limit`` is the number of replicas to which an operator has lowered its
+    `write_quorum`, or None.
     """
 
     sends_greeting: ClassVar[bool] = False
@@ -37,6 +38,7 @@ class Server(Entity):
     process: Final[Process]
     network: Final[Network]
     disconnections: int = state(0)
+    quorum_limit: int | None = state(None)
     role_listeners: tuple[Callable[[], object], ...] = hidden(())
 
     def __init__(self, process: Process, network: Network) -> None:
@@ -86,6 +88,32 @@ class Server(Entity):
     def blocks_writes(self) -> bool:
         """Whether writes block without a reply. Most servers reject them instead."""
         return False
+
+    @property
+    def write_quorum(self) -> int:
+        """The number of replicas without which, as a master, it acknowledges no write."""
+        return 0
+
+    @property
+    def acknowledging_replicas(self) -> int:
+        """The number of replicas that count towards its `write_quorum` now."""
+        return 0
+
+    @property
+    def lacks_replicas(self) -> bool:
+        """Whether too few replicas acknowledge its writes."""
+        needed = self.write_quorum
+        return needed > 0 and not self.meets_quorum(self.acknowledging_replicas, needed)
+
+    def is_linked_to(self, process: Process) -> bool:
+        """Return whether no partition separates the server from a process."""
+        return self.network.links(self.process.host.name, process.host.name)
+
+    def meets_quorum(self, replicas: int, needed: int) -> bool:
+        """Return whether there are as many replicas as needed, or as an operator has allowed."""
+        if replicas >= needed:
+            return True
+        return self.quorum_limit is not None and replicas >= self.quorum_limit
 
     @property
     def has_stalled_disk(self) -> bool:

@@ -44,6 +44,16 @@ class OnCall(NamedTuple):
         """Whether the crew has yet to finish its first attempt at some alert."""
         return any(alert.job in self.crew.open_jobs and not alert.attempts for alert in self.alerts)
 
+    @property
+    def has_untried_alert(self) -> bool:
+        """Whether an alert is firing whose remedy has not been tried. Observable."""
+        return any(not alert.was_tried and alert.is_firing() for alert in self.alerts)
+
+    def retry_soon(self) -> None:
+        """Repeat the remedies that have not helped yet, because the situation has changed."""
+        for alert in self.alerts:
+            alert.retry_soon()
+
     def add_alert(
         self,
         job: str,
@@ -66,7 +76,8 @@ class Alert(Operator):
     """An alert, which pages an operator once per episode to apply a remedy.
 
     If the remedy fails, the operator retries with exponential backoff, or soon after a fault begins
-    or ends. ``attempts`` counts the attempts. Each distinct action is traced once per episode.
+    or ends. ``attempts`` counts the attempts that need a check, and ``was_tried`` is true after any
+    attempt. Each distinct action is traced once per episode.
     """
 
     on_call: Final[OnCall]
@@ -75,6 +86,7 @@ class Alert(Operator):
     act: Final[Callable[[Alert], bool]]
     verify_first: Final[bool]
     attempts: int = state(0)
+    was_tried: bool = state(False)
     traced_actions: frozenset[str] = hidden(frozenset())
 
     def __init__(
@@ -105,9 +117,12 @@ class Alert(Operator):
         if self.is_firing() and self.job not in crew.open_jobs:
             wanted = self.is_firing if self.verify_first else lambda: True
             crew.call(self.job, self._apply_remedy, wanted=wanted, again=self.attempts > 0)
+        else:
+            self.was_tried = self.job in crew.open_jobs  # Its job is already in hand.
         return False
 
     def _apply_remedy(self) -> None:
+        self.was_tried = bool(self.is_firing())
         if not self.act(self):
             return
         self.attempts += 1
@@ -117,6 +132,10 @@ class Alert(Operator):
         self._retry_after(self.on_call.spec.alert_after << (self.attempts - 1))
 
     def _on_faults_changed(self, faults: int) -> None:
+        self.retry_soon()
+
+    def retry_soon(self) -> None:
+        """Restart the backoff, if a remedy has failed."""
         if self.attempts and self.job not in self.on_call.crew.open_jobs:
             self.attempts = 1
             self._retry_after(self.on_call.spec.alert_after)
@@ -127,6 +146,7 @@ class Alert(Operator):
     def _on_resolved(self) -> None:
         self.on_call.crew.withdraw(self.job)
         self.attempts, self.traced_actions = 0, frozenset()
+        self.was_tried = False
 
     def record(self, event: str, **fields: object) -> None:
         """Trace an action, unless it was already traced in this episode."""
@@ -179,7 +199,7 @@ def add_promotion_alert(on_call: OnCall, pools: tuple[Pool, ...], runbook: Runbo
         if not has_failed():
             return False
         if (candidate := runbook.reachable_candidate()) is not None:
-            operator.record("promotes", server=runbook.fail_over(candidate).address)
+            runbook.promote_by_hand(operator, candidate)
         # All replicas may be cut off, or the promoted server may turn out not to work.
         return needs_promotion()
 
@@ -200,7 +220,8 @@ def add_split_brain_alert(on_call: OnCall, runbook: Runbook) -> None:
     store = runbook.store
 
     def has_two_masters() -> bool:
-        return not runbook.planned and len(store.writable_masters) > 1
+        masters = runbook.manager.select_present(store.writable_masters)
+        return not runbook.planned and len(masters) > 1
 
     def resolve(operator: Operator) -> bool:
         if has_two_masters():
@@ -279,8 +300,9 @@ def add_stuck_client_alert(
         runbook.restore_service()
         if not awaits_publishing:
             correct_names(operator)
-        if len(store.writable_masters) == 1 and static_address.server not in store.writable_masters:
-            static_address.write_all(*store.writable_masters)
+        masters = runbook.manager.select_present(store.writable_masters)
+        if len(masters) == 1 and static_address.server not in masters:
+            static_address.write_all(*masters)
             operator.record(
                 "corrects-settings", store=store.name, server=static_address.server.address
             )
@@ -299,7 +321,7 @@ def _has_cached_wrong_server(pool: Pool, runbook: Runbook) -> bool:
     """Return whether a failing client's runtime caches names, and has none of the masters."""
     if not pool.is_failing or pool.spec.runtime == "libc":
         return False
-    masters = runbook.store.writable_masters
+    masters = runbook.manager.select_present(runbook.store.writable_masters)
     return bool(masters) and not any(master in pool.resolution.servers for master in masters)
 
 
@@ -309,4 +331,7 @@ def _is_stuck(pool: Pool, runbook: Runbook) -> bool:
         return False
     if pool.server is not None and pool.server.process.running:
         return True
-    return bool(runbook.store.writable_masters) and runbook.is_name_stale()
+
+    waits_for_old_master = pool.server is not None and runbook.manager.has_disaster_recovery
+    can_move = waits_for_old_master or runbook.is_name_stale()
+    return bool(runbook.store.writable_masters) and can_move

@@ -89,6 +89,10 @@ class OperatorSpec(StrictModel):
     """
     alert_after: Duration = 120 * NS_PER_S
     """Time that a failure must last before an operator is paged. The default is an assumption."""
+    disaster_recovery: YesNo = True
+    """Whether on-call operators work around a lasting fault, for example by promoting a replica
+    that its manager does not. Use `no` for a team that would wait for the repair.
+    """
     move_sentinels: MoveSpec | None = None
     """Move Sentinels after a Redis failover."""
     promote_by_hand: tuple[Name, ...] = ()

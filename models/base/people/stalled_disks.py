@@ -39,10 +39,7 @@ class StalledServers(Operator):
         if was_master and not self._has_reachable_spare():
             return True
         operator.record("fences-stalled-server", server=server.address)
-        # A program such as Patroni would keep its leader key while it tries to restart the server.
-        programs = self.runbook.manager.programs if process.boot is None else ()
-        local = (program.process for program in programs if program.process.host is process.host)
-        stopped = tuple(each for each in (*local, process) if each.enabled)
+        stopped = tuple(each for each in self.runbook.list_processes(server) if each.enabled)
         self.fenced = (*self.fenced, (server, stopped))
         process.kill()
         for each in stopped:
@@ -56,7 +53,7 @@ class StalledServers(Operator):
 
     def _promote(self, operator: Operator) -> None:
         if (candidate := self.runbook.reachable_candidate()) is not None:
-            operator.record("promotes", server=self.runbook.fail_over(candidate).address)
+            self.runbook.promote_by_hand(operator, candidate)
 
     def _has_repaired_disk(self) -> bool:
         return any(_can_return(server) for server, _ in self.fenced)

@@ -7,7 +7,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.resolution import Resolution
 from sengu.models.base.network.server import Server
 from sengu.sim.network import Network
-from sengu.sim.state import Entity, hidden
+from sengu.sim.state import Entity, state
 
 
 class Client(Protocol):
@@ -29,7 +29,7 @@ class ClientAccess(Entity):
     """
 
     network: Final[Network]
-    pools: tuple[Client, ...] = hidden(())
+    pools: tuple[Client, ...] = state(())
 
     def __init__(self, network: Network, store: str) -> None:
         super().__init__(network.kernel, f"access/{store}")
@@ -43,7 +43,7 @@ class ClientAccess(Entity):
         """Return whether a server is cut off from all other hosts, or from all running clients."""
         host = server.process.host.name
         others = [other for other in self.network.find_peers(host) if other != host]
-        if others and not any(self._are_linked(host, other) for other in others):
+        if others and not any(self.network.links(host, other) for other in others):
             return True
         clients = [pool for pool in self.pools if pool.process.running]
         return bool(clients) and not any(self._reaches(pool, host) for pool in clients)
@@ -51,12 +51,10 @@ class ClientAccess(Entity):
     def _reaches(self, pool: Client, host: str) -> bool:
         """Return whether a client reaches a host, directly or through its proxy."""
         client = pool.process.host.name
-        if self._are_linked(client, host):
+        if self.network.links(client, host):
             return True
         proxy = pool.resolution.proxy
         if proxy is None:
             return False
-        return self._are_linked(client, proxy.host.name) and self._are_linked(proxy.host.name, host)
-
-    def _are_linked(self, first: str, second: str) -> bool:
-        return self.network.path(first, second).open and self.network.path(second, first).open
+        via = proxy.host.name
+        return self.network.links(client, via) and self.network.links(via, host)

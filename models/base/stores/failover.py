@@ -65,9 +65,13 @@ class ManagerOf(Entity, Generic[D_co]):
     """The commands that scripts can send to its programs."""
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
     has_manual_failover: Final[bool]
+    has_disaster_recovery: Final[bool]
+    """Whether its operators, if it has any, work around lasting faults."""
     access: Final[ClientAccess]
     fencing: Fencing | None = state(None)
     """The actions of its hooks, if it supports any."""
+    abandoned: tuple[Server, ...] = state(())
+    """The servers that operators have left behind a partition, when they promoted another one."""
 
     def __init__(self, infra: Infrastructure, store: D_co) -> None:
         super().__init__(infra.kernel, f"manager/{store.name}")
@@ -75,6 +79,7 @@ class ManagerOf(Entity, Generic[D_co]):
         self.access = ClientAccess(infra.network, store.name)
         operator = infra.design.operator
         self.has_manual_failover = operator is not None and store.name in operator.promote_by_hand
+        self.has_disaster_recovery = operator is None or operator.disaster_recovery
 
     @classmethod
     def create_for_each_store(
@@ -220,6 +225,31 @@ class ManagerOf(Entity, Generic[D_co]):
     def is_listening(self, program: Any) -> bool:
         """Return whether one of its programs accepts connections."""
         return bool(program.process.alive)
+
+    @property
+    def is_run_by_provider(self) -> bool:
+        """Whether a provider runs it, so that operators cannot overrule it."""
+        return False
+
+    @property
+    def fails_over_by_quorum(self) -> bool:
+        """Whether it would depose a master that its quorum has not chosen."""
+        return False
+
+    def select_present[S: Server](self, servers: Iterable[S]) -> list[S]:
+        """Return the servers that operators have not ``abandoned``, in the same order."""
+        return [server for server in servers if server not in self.abandoned]
+
+    def was_replaced(self, master: Server) -> bool:
+        """Return whether a master has been replaced, even if only dead programs know it."""
+        return self.is_superseded(master)
+
+    def restore_quorum(self, operator: Operator) -> bool:
+        """Rebuild its consensus cluster if most members are down. Return whether that was done."""
+        return False
+
+    def overrule(self, master: Server) -> None:
+        """Keep its programs from undoing the manual promotion of ``master`` that follows."""
 
     @property
     def demotes_second_master(self) -> bool:

@@ -1,9 +1,11 @@
 """Base class of runbooks: an operator's actions on a data store, with or without a manager."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final, Generic, TypeVar
 
+from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
+from sengu.models.base.people.operator import Operator
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.sim.state import Entity, hidden, state
@@ -23,6 +25,9 @@ class RunbookOf(Entity, Generic[D_co]):
     runbook always matches the simulation. ``typed`` collects the commands until
     :meth:`take_commands`. ``undoes`` is the command that re-enables writes if a switchover is
     aborted.
+
+    With disaster recovery, ``stale`` has the servers that lack the writes since an operator has
+    promoted another one, or lifted its write quorum.
     """
 
     store: Final[D_co]  # type: ignore[misc]  # see StoreOf
@@ -31,6 +36,7 @@ class RunbookOf(Entity, Generic[D_co]):
     typed: tuple[str, ...] = hidden(())
     final_commands: tuple[str, ...] = hidden(())
     undoes: str = hidden("")
+    stale: tuple[Server, ...] = state(())
 
     def __init__(self, store: D_co, manager: Manager, clusters: Clusters) -> None:
         super().__init__(store.kernel, f"hands/{store.name}")
@@ -81,6 +87,10 @@ class RunbookOf(Entity, Generic[D_co]):
         """Return the promotable replicas in order of preference: those in sync come first."""
         return [*self.in_sync_replicas(), *self.promotable_replicas()]
 
+    def list_survivors(self) -> Sequence[Server]:
+        """Return the servers that operators can promote by force, in order of preference."""
+        return self.ranked_replicas()
+
     def candidate(self) -> Server | None:
         """Return the preferred replica, or None if no replica is running."""
         return next(iter(self.ranked_replicas()), None)
@@ -116,6 +126,29 @@ class RunbookOf(Entity, Generic[D_co]):
         self.promote(server)
         return server
 
+    def promote_by_hand(self, operator: Operator, server: Server) -> None:
+        """Have an operator replace a failed master, preferably with ``server``."""
+        master = self.fail_over(server)
+        operator.record("promotes", server=master.address)
+        self.note_promotion(master)
+
+    def note_promotion(self, master: Server) -> None:
+        """Note that the servers which are down now will lack the writes of a new master."""
+        self.stale = tuple(server for server in self.stale if server is not master)
+        self.mark_stale(each for each in self.store.servers.values() if not each.process.running)
+
+    def mark_stale(self, servers: Iterable[Server]) -> None:
+        """Note that these servers lack writes, until they are in sync again."""
+        if self.manager.has_disaster_recovery:
+            self.stale = tuple(dict.fromkeys((*self.stale, *servers)))
+
+    def force_promotion(self, server: Server) -> None:
+        """Make ``server`` a master without its manager's consent, and without abandoned servers."""
+        raise NotImplementedError
+
+    def take_back(self, server: Server, master: Server) -> None:
+        """Make an abandoned server follow the master, unless it does so by itself."""
+
     def demote_now(self, old: Server, new: Server) -> None:
         """Make the old master follow the new one now, without waiting for the manager."""
 
@@ -141,6 +174,22 @@ class RunbookOf(Entity, Generic[D_co]):
 
     # Recovery ----------------------------------------------------------------------------------
 
+    def list_processes(self, server: Server) -> tuple[Process, ...]:
+        """Return the processes to stop so that a server stays down; its own is the last.
+
+        A program such as Patroni would keep its leader key while it tries to restart the server.
+        """
+        process = server.process
+        programs = self.manager.programs if process.boot is None else ()
+        local = (program.process for program in programs if program.process.host is process.host)
+        return *local, process
+
+    def list_working_masters(self) -> list[Server]:
+        """Return the masters that need no replacement, although they may refuse writes."""
+        present = self.manager.select_present(self.store.servers.values())
+        healthy = (each for each in present if each.is_healthy_master and not each.has_stalled_disk)
+        return [master for master in healthy if not self.manager.was_replaced(master)]
+
     def stalled_server(self) -> Server | None:
         """Return a running server whose disk blocks all commits, if a spare can replace it."""
         store = self.store
@@ -148,9 +197,13 @@ class RunbookOf(Entity, Generic[D_co]):
             return None
         for master in store.servers.values():
             host = master.blocking_disk if master.is_master and master.process.running else ""
-            if host and any(self.manager.would_promote(spare, host) for spare in store.spares):
+            if host and any(self._could_replace(spare, host) for spare in store.spares):
                 return store.server_on(host)
         return None
+
+    def _could_replace(self, spare: Server, host: str) -> bool:
+        """Return whether the manager, or else an operator, would promote a spare."""
+        return self.manager.has_disaster_recovery or self.manager.would_promote(spare, host)
 
     @property
     def promotes_after_fencing(self) -> bool:
@@ -161,7 +214,7 @@ class RunbookOf(Entity, Generic[D_co]):
         """Return the master that has not been replaced, even if it is dead, or None."""
         masters = (
             server
-            for server in self.store.servers.values()
+            for server in self.manager.select_present(self.store.servers.values())
             if server.is_master and not self.manager.is_superseded(server)
         )
         return max(masters, key=lambda server: server.accepts_writes, default=None)

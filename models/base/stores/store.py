@@ -4,7 +4,7 @@ A store knows its servers and their data. Replacing a failed master is the job o
 (``failover.py``).
 """
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any, ClassVar, Final, Generic, Literal, TypeVar
 
@@ -170,6 +170,10 @@ class StoreOf(Entity, Generic[S_co]):
             stranded[server.address] = self.count_exclusive_writes(server, counted)
             counted.append(server)
         return stranded
+
+    def select_newest(self, servers: Sequence[Server]) -> Server:
+        """Return the first of the servers that lack the fewest acknowledged writes."""
+        return min(servers, key=lambda each: round(sum(self.stranded_writes([each]).values())))
 
     def was_promoted(self, address: str) -> bool:
         """Return whether a master was promoted, rather than started as a master."""

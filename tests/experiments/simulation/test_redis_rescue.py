@@ -16,6 +16,7 @@ BY_HAND = "operator={promote-by-hand: [cache]}"
 NO_QUORUM = "sentinel.cache.quorum=3"
 NEEDS_REPLICA = "redis.cache.min-replicas-to-write=1"
 SLOW_RESYNC = "redis.cache.repl-diskless-sync-delay=90s"
+WAITS = "operator.disaster-recovery=no"
 LONE_SENTINEL = "sentinel.cache={processes: [a]}"
 
 
@@ -47,11 +48,11 @@ def test_the_newest_replica_is_promoted(design: str) -> None:
     assert masters_at(world, 600) == ["redis@c"]
 
 
-def test_only_promote_by_hand_works_without_a_sentinel(design: str) -> None:
-    """If this fails, REPLICAOF NO ONE is never sent, is sent by default, or seems to be safe."""
+def test_a_waiting_team_needs_promote_by_hand_without_a_sentinel(design: str) -> None:
+    """If this fails, REPLICAOF NO ONE is never sent, is sent unasked, or seems to be safe."""
     faults = ("down a at 60s for 20min",)
-    assert masters_at(OperatorWorld(design, LONE_SENTINEL, faults=faults), 1000) == []
-    world = OperatorWorld(design, LONE_SENTINEL, BY_HAND, faults=faults)
+    assert masters_at(OperatorWorld(design, LONE_SENTINEL, WAITS, faults=faults), 1000) == []
+    world = OperatorWorld(design, LONE_SENTINEL, BY_HAND, WAITS, faults=faults)
     assert masters_at(world, 600) == ["redis@b"]
     assert masters_at(world, 2000) == ["redis@a"]
     assert world.world.stores["cache"].lost_writes > 5000
@@ -67,10 +68,11 @@ def test_a_master_without_replicas_is_not_replaced(design: str, sets: tuple[str,
 
 
 @pytest.mark.parametrize("verb", ["hang", "isolate"])
-def test_a_live_master_is_replaced_only_by_hand(design: str, verb: str) -> None:
-    """If this fails, the default operator risks a second master."""
+def test_a_live_master_is_replaced_by_hand(design: str, verb: str) -> None:
+    """If this fails, a team waits for a hung master, or hastily replaces one that is cut off."""
     sets, faults = (NO_QUORUM, NEEDS_REPLICA), (f"{verb} a at 60s",)
-    assert not masters_at(OperatorWorld(design, *sets, faults=faults), 900)
+    assert not masters_at(OperatorWorld(design, *sets, WAITS, faults=faults), 900)
+    assert bool(masters_at(OperatorWorld(design, *sets, faults=faults), 900)) == (verb == "hang")
     assert masters_at(OperatorWorld(design, *sets, BY_HAND, faults=faults), 900)
 
 

@@ -51,6 +51,7 @@ class RacingRepairman(Crew):
         *,
         wanted: Callable[[], object] = lambda: True,
         again: bool = False,
+        is_involved: bool = False,
     ) -> None:
         if job_name in self.open_jobs:
             raise ValueError(f"{self.path}: job {job_name} is already open")
