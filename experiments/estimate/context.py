@@ -45,7 +45,7 @@ class StudyContext:
         needs_outages: whether the single faults are still to be tried.
         outages, losses, compared, fatal: for a sweep or a comparison, the `FaultTrials`.
         fatal_today: for a sweep that omits the unchanged design, the hosts whose death is fatal
-            in that.
+            in that; ``later_fatal_today`` has those that are fatal only after a failover.
         needs_loads: whether ``loads`` are still to be measured.
         loads: for a sweep of the annual model, the load on the instances at each point.
         titles: for several designs, the title of each one that has its own.
@@ -63,6 +63,7 @@ class StudyContext:
     compared: _Faults = ()
     fatal: _Faults = ()
     fatal_today: Sequence[str] | None = None
+    later_fatal_today: Sequence[str] | None = None
     needs_loads: bool = False
     loads: tuple[Balance, ...] = ()
     titles: Mapping[str, str] = field(default_factory=dict)
@@ -129,8 +130,9 @@ def read_context(directory: Path) -> StudyContext:
         outages=_read_outages(values["outages"]),
         losses={name: LossVerdicts(*lists) for name, lists in values.get("losses", {}).items()},
         compared=tuple(map(ComparedFault.from_json, values["compared"])),
-        fatal=tuple(map(ComparedFault.from_json, values.get("fatal", ()))),
+        fatal=tuple(map(ComparedFault.from_json, values["fatal"])),
         fatal_today=values.get("fatal_today"),
+        later_fatal_today=values.get("later_fatal_today"),
         needs_loads=values["needs_loads"],
         loads=tuple(map(_read_balance, values["loads"])),
         titles=values.get("titles", {}),
@@ -160,6 +162,7 @@ def _read_outages(stored: Mapping[str, Any] | None) -> FailoverOutages | None:
         other_fatal_hosts=stored["other_fatal_hosts"],
         store=stored["store"],
         write_seconds=read_trials("write_seconds"),
+        later_fatal_hosts=stored["later_fatal_hosts"],
     )
 
 

@@ -28,6 +28,7 @@ class FailoverOutages(NamedTuple):
         other_fatal_hosts: by point, the other hosts whose death leaves users down.
         store: the swept data store whose master is on ``host``, if any.
         write_seconds: how long that store could not be written, where it usually recovers.
+        later_fatal_hosts: by point, the hosts whose death does that only after a failover.
     """
 
     host: str
@@ -35,6 +36,7 @@ class FailoverOutages(NamedTuple):
     other_fatal_hosts: Mapping[str, Sequence[str]] = {}
     store: str = ""
     write_seconds: Mapping[str, Floats] = {}
+    later_fatal_hosts: Mapping[str, Sequence[str]] = {}
 
     @property
     def of_writes(self) -> FailoverOutages:
@@ -58,6 +60,10 @@ class FailoverOutages(NamedTuple):
         if self.host and point not in self.seconds:
             hosts.append(self.host)
         return sorted(hosts)
+
+    def count_fatal_hosts(self, point: str) -> int:
+        """Return the number of hosts whose death leaves users down in any placement."""
+        return len(self.list_fatal_hosts(point)) + len(self.later_fatal_hosts.get(point, ()))
 
     def median(self, point: str) -> Interval:
         """Return the outage per failover of a point, in seconds."""

@@ -7,9 +7,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.estimate.failover_outages import FailoverOutages
-from sengu.experiments.outcomes.comparison import HARMS, Mark, ResultDifference, compare_results
+from sengu.experiments.outcomes.comparison import HARMS, Mark, ResultDifference
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_result import FaultResult, Harm
+from sengu.experiments.outcomes.placed_results import PlacedResults, place_results
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 
 MAX_FATAL: Final = 2
@@ -29,19 +30,23 @@ class ComparedFault(NamedTuple):
     Attributes:
         fault: its name in the first design that has it.
         results: by design, except those that lack the target.
+        placement: the position of the masters that the results start from. Unless a study recorded
+            only one placement, it is that of the design.
         renamed: its name in each design in which that is another.
+        followed: by design, the stores whose master it hits wherever that has moved.
         shown_for: the designs whose choice it explains; empty if it is shown whichever is chosen.
         clause: the duration and the options that the user gave, in the syntax of ``inject``.
         marks: those that a study recorded in place of its trials, if it did.
     """
 
     fault: Fault
-    results: Mapping[str, FaultResult]
+    results: Mapping[str, PlacedResults[FaultResult]]
     placement: Placement = INITIAL
     renamed: Mapping[str, Fault] = frozendict()
     shown_for: Sequence[str] = ()
     clause: str = ""
     marks: Mapping[str, Mark] | None = None
+    followed: Mapping[str, Sequence[str]] = frozendict()
 
     def name_in(self, design: str) -> Fault:
         """Return the fault as a design names it."""
@@ -56,9 +61,8 @@ class ComparedFault(NamedTuple):
         if design not in self.results or self.marks is not None:
             return ResultDifference()
 
-        difference = compare_results(
-            self.results.get(reference, FaultResult()), self.results[design]
-        )
+        harmless = PlacedResults({INITIAL: FaultResult()})
+        difference = self.results[design].compare_overall(self.results.get(reference, harmless))
         is_comparable = reference in self.results or difference.deciding in HARMS
         return difference if is_comparable else ResultDifference()
 
@@ -70,21 +74,25 @@ class ComparedFault(NamedTuple):
 
     def to_json(self) -> dict[str, Any]:
         """Convert to JSON data."""
-        results = {design: _write_result(result) for design, result in self.results.items()}
-        return self._asdict() | {"results": results, "renamed": dict(self.renamed)}
+        results = {
+            design: [(key, _write_result(result)) for key, result in placed.trials.items()]
+            for design, placed in self.results.items()
+        }
+        names = {"renamed": dict(self.renamed), "followed": dict(self.followed)}
+        return self._asdict() | names | {"results": results}
 
     @classmethod
     def from_json(cls, stored: Mapping[str, Any]) -> ComparedFault:
         """Read what `to_json` wrote."""
-        store, host, others, is_temporary = stored["placement"]
         return cls(
             fault=_read_fault(*stored["fault"]),
-            results={design: _read_result(each) for design, each in stored["results"].items()},
-            placement=Placement(store, host, tuple(map(tuple, others)), is_temporary),
+            results={design: _read_results(each) for design, each in stored["results"].items()},
+            placement=_read_placement(*stored["placement"]),
             renamed={design: _read_fault(*each) for design, each in stored["renamed"].items()},
             shown_for=tuple(stored["shown_for"]),
             clause=stored["clause"],
             marks=stored["marks"],
+            followed=stored["followed"],
         )
 
 
@@ -109,6 +117,14 @@ def _write_result(result: FaultResult) -> dict[str, Any]:
     values["shares"] = {harm.name: share for harm, share in result.shares.items()}
     values["ended_by_operator"] = [harm.name for harm in result.ended_by_operator]
     return values
+
+
+def _read_results(stored: Sequence[Any]) -> PlacedResults[FaultResult]:
+    return place_results({_read_placement(*key): _read_result(result) for key, result in stored})
+
+
+def _read_placement(store: str, host: str, others: Sequence[Any], is_temporary: bool) -> Placement:
+    return Placement(store, host, tuple(map(tuple, others)), is_temporary)
 
 
 def _read_result(stored: Mapping[str, Any]) -> FaultResult:

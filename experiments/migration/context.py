@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-from sengu.experiments.migration.incident_cells import migrate_incident
+from sengu.experiments.migration.incident_cells import migrate_incident, migrate_placements
 
 
 def migrate_context(context: dict[str, Any], document: Mapping[str, Any]) -> dict[str, Any]:
@@ -13,10 +13,15 @@ def migrate_context(context: dict[str, Any], document: Mapping[str, Any]) -> dic
 
     outages = context["outages"]
     if outages is not None:
-        outages = {"other_fatal_hosts": {}, "store": "", "write_seconds": {}, **outages}
+        hosts: dict[str, Any] = {"other_fatal_hosts": {}, "later_fatal_hosts": {}}
+        outages = {**hosts, "store": "", "write_seconds": {}, **outages}
 
-    compared = [migrate_incident(row, document) for row in context.get("incidents", ())]
-    return {**added, "compared": compared, **context, "metrics": metrics, "outages": outages}
+    incidents = [migrate_incident(row, document) for row in context.get("incidents", ())]
+    faults = {
+        "compared": [*map(migrate_placements, context.get("compared", incidents))],
+        "fatal": [*map(migrate_placements, context.get("fatal", ()))],
+    }
+    return {**added, **context, **faults, "metrics": metrics, "outages": outages}
 
 
 def _migrate_metric(word: str) -> str:

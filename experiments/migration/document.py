@@ -10,7 +10,7 @@ from sengu.experiments.migration.design import migrate_keys
 from sengu.experiments.migration.stopping import migrate_goal
 from sengu.experiments.version import program_version
 
-FORMAT: Final = 12
+FORMAT: Final = 13
 """The format that this version writes. Files from sengu 0.1.0 state none, and have format 1."""
 
 
@@ -54,6 +54,7 @@ MIGRATIONS: Final[Mapping[int, Callable[[dict[str, Any]], dict[str, Any]]]] = {
     9: _migrate_format_9,
     10: dict,
     11: dict,
+    12: dict,
 }
 """Functions that convert a document of format n to format n + 1, by n.
 

@@ -1,4 +1,7 @@
-"""Convert the incidents of a scorecard, which format 11 stored as English phrases, to numbers."""
+"""Convert the incidents of a scorecard.
+
+Format 11 stored them as English phrases, and format 12 as numbers for one placement of the masters.
+"""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -8,6 +11,8 @@ from typing import Any, Final
 _HARMS: Final = {"all data lost": "DATA_LOST", "down": "DOWN", "two masters": "TWO_MASTERS"}
 _USERS: Final = {"a quarter": 1 / 4, "a third": 1 / 3, "half": 1 / 2, "two thirds": 2 / 3}
 _UNITS_S: Final = {"s": 1, "min": 60, "h": 3600}
+
+_AS_DESIGNED: Final = ("", "", (), False)
 
 _TRIAL_SHARE: Final = re.compile(r"(?P<subject>.*?),? in (?P<count>[\d,]+) of (?P<trials>[\d,]+)")
 _HARM: Final = re.compile(rf"(?:then )?(?:(?P<users>.+) )??(?P<harm>{'|'.join(_HARMS)})")
@@ -33,6 +38,21 @@ def migrate_incident(row: Sequence[Any], document: Mapping[str, Any]) -> dict[st
         "clause": "",
         "marks": {design: cell[4] for design, cell in cells.items()},
     }
+
+
+def migrate_placements(row: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a row that has a list of placements for each design."""
+    results = {
+        design: stored if isinstance(stored, list) else [[_AS_DESIGNED, _add_onset(stored)]]
+        for design, stored in row["results"].items()
+    }
+    return {"followed": {}, **row, "results": results}
+
+
+def _add_onset(result: Mapping[str, Any]) -> dict[str, Any]:
+    """Add when a split brain begins: a lost master is a second one only when it runs again."""
+    is_split = "TWO_MASTERS" in result["shares"]
+    return {**result, "is_split_after_repair": is_split and result["is_loss"]}
 
 
 def _read_fault(name: str, document: Mapping[str, Any]) -> list[Any]:

@@ -5,7 +5,7 @@ change does not affect has exactly the same consequences.
 """
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto
 from typing import Final, Literal, NamedTuple
 
@@ -24,8 +24,11 @@ from sengu.experiments.results.margins import (
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.simulation.trials.unserved import ALL_USERS
 
+Verdict = Literal["better", "worse", "trade-off", "alike"]
+"""How a fault compares with the reference. In a trade-off, a loss and a gain both count."""
+
 Mark = Literal["better", "worse", ""]
-"""A clear difference from the reference, if there is one."""
+"""The colour of a cell, and its ``mark`` in JSON. A trade-off is marked as worse."""
 
 _WIDER_SHARE: Final = 0.1
 """Heuristic: a share of the users, or of the trials, has grown if it gains more than this."""
@@ -69,18 +72,20 @@ class Margins(NamedTuple):
     Attributes:
         worst_writes: that of the worst trial's lost writes; None if no worst trial is judged.
         chance_s: a smaller difference in time counts only if the paired trials agree on it.
+        counts_lesser: whether a lesser quantity still counts beside a graver one.
     """
 
     seconds: Margin = NOTABLE_S
     writes: Margin = LARGE_WRITES
     worst_writes: Margin | None = None
     chance_s: float = math.inf
+    counts_lesser: bool = False
 
 
 MARKS: Final = Margins()
 """The margins of a mark in a table or on a scorecard."""
 
-GATE: Final = Margins(worst_writes=NOTABLE_WRITES, chance_s=LONG_S)
+GATE: Final = Margins(worst_writes=NOTABLE_WRITES, chance_s=LONG_S, counts_lesser=True)
 """Those of ``faults --against``, which also judges and shows the worst trial."""
 
 WIDE: Final = Margins(LARGE_S, SERIOUS_WRITES, chance_s=0.0)
@@ -93,20 +98,26 @@ COSTS: Final = WIDE._replace(worst_writes=LARGE_WRITES)
 class ResultDifference(NamedTuple):
     """The quantities in which a fault has become worse, and better; the gravest first.
 
-    ``deciding`` is the one that gives the `mark`. A harm outweighs all else, and fewer lost writes
-    outweigh a brief wait. Of other quantities that disagree, the worse one decides.
+    ``deciding`` is the gravest one that counts, and in a trade-off the gravest loss. A harm
+    outweighs all else, and fewer lost writes outweigh a brief wait.
     """
 
     worse: tuple[Quantity, ...] = ()
     better: tuple[Quantity, ...] = ()
     deciding: Quantity | None = None
+    verdict: Verdict = "alike"
+
+    @property
+    def is_worse(self) -> bool:
+        """Whether a loss counts, with or without a gain."""
+        return self.verdict in ("worse", "trade-off")
 
     @property
     def mark(self) -> Mark:
-        """The direction of the deciding quantity."""
-        if self.deciding is None:
-            return ""
-        return "worse" if self.deciding in self.worse else "better"
+        """The verdict as a mark."""
+        if self.is_worse:
+            return "worse"
+        return "better" if self.verdict == "better" else ""
 
     @property
     def quantities(self) -> tuple[Quantity, ...]:
@@ -122,20 +133,53 @@ def compare_results(
     better = tuple(_list_grown(after, before, margins))
 
     # A brief wait in place of many lost writes is what a safeguard is for.
-    def rank(quantity: Quantity) -> tuple[bool, bool]:
-        return quantity in HARMS, quantity is Quantity.LOST_WRITES and after.wait_s < LONG_S
+    is_brief = max(before.wait_s, after.wait_s) < LONG_S
 
-    return ResultDifference(worse, better, max((*worse, *better), key=rank, default=None))
+    def rank(quantity: Quantity) -> tuple[bool, ...]:
+        if margins.counts_lesser:
+            return ()
+        return quantity in HARMS, quantity is Quantity.LOST_WRITES and is_brief
+
+    gravest = max(map(rank, (*worse, *better)), default=())
+    losses = [quantity for quantity in worse if rank(quantity) == gravest]
+    gains = [quantity for quantity in better if rank(quantity) == gravest]
+    return ResultDifference(
+        worse=worse,
+        better=better,
+        deciding=next(iter(losses or gains), None),
+        verdict=_judge(has_loss=bool(losses), has_gain=bool(gains)),
+    )
+
+
+def combine_differences(differences: Iterable[ResultDifference]) -> ResultDifference:
+    """Return the difference in several placements. A harm in any outweighs the lesser ones."""
+    clear = [each for each in differences if each.verdict != "alike"]
+    counted = [each for each in clear if each.deciding in HARMS] or clear
+    losses = [each.deciding for each in counted if each.is_worse]
+    gains = [each.deciding for each in counted if each.verdict != "worse"]
+
+    return ResultDifference(
+        worse=tuple(q for q in Quantity if any(q in each.worse for each in clear)),
+        better=tuple(q for q in Quantity if any(q in each.better for each in clear)),
+        deciding=next(iter(losses or gains), None),
+        verdict=_judge(has_loss=bool(losses), has_gain=bool(gains)),
+    )
 
 
 def is_worse(before: FaultResult, after: FaultResult, margins: Margins = MARKS) -> bool:
-    """Return whether `compare_results` marks a fault as worse."""
-    return compare_results(before, after, margins).mark == "worse"
+    """Return whether `compare_results` finds a fault worse, or a trade-off."""
+    return compare_results(before, after, margins).is_worse
 
 
 def are_alike(one: FaultResult, other: FaultResult) -> bool:
     """Return whether two faults have about the same outcome, although their trials are unpaired."""
-    return not compare_results(one, other, MARKS._replace(chance_s=0.0)).mark
+    return compare_results(one, other, MARKS._replace(chance_s=0.0)).verdict == "alike"
+
+
+def _judge(*, has_loss: bool, has_gain: bool) -> Verdict:
+    if has_loss:
+        return "trade-off" if has_gain else "worse"
+    return "better" if has_gain else "alike"
 
 
 def _list_grown(before: FaultResult, after: FaultResult, margins: Margins) -> Iterator[Quantity]:

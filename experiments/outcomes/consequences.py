@@ -82,6 +82,7 @@ class Consequences:
         first_outage_s: the downtime until service returned by itself, if it failed again only
             after the repair; otherwise 0.
         late_outage_s: all downtime after the repair, such as that when an old master returns.
+        splits_after_repair: whether two masters accepted writes only after the repair.
         write_outage_s_of: how long no client could write to each data store, before the repair.
         still_split: the data stores that have two masters at the end.
         erased: the data stores that report a total loss.
@@ -109,6 +110,7 @@ class Consequences:
     side_effects: SideEffects = field(default_factory=SideEffects, compare=False, repr=False)
     first_outage_s: float = field(default=0.0, compare=False, kw_only=True)
     late_outage_s: float = field(default=0.0, compare=False, repr=False, kw_only=True)
+    splits_after_repair: bool = field(default=False, compare=False, repr=False, kw_only=True)
     write_outage_s_of: Mapping[str, float] = field(
         default_factory=dict, compare=False, repr=False, kw_only=True
     )
@@ -241,6 +243,7 @@ class ConsequenceRecorder:
             after_repair_s=recovery.seconds_after_repair(outages),
             first_outage_s=recovery.seconds_before_relapse(outages),
             late_outage_s=recovery.seconds_since_repair(outages),
+            splits_after_repair=recovery.begins_after_repair(splits),
             write_outage_s_of={
                 store: recovery.seconds_before_repair(meter.finish(trial))
                 for store, meter in self._unwritable.items()
@@ -315,6 +318,10 @@ class _Recovery:
         return not any(
             period.end_ns == self._end_ns or self._spans_repair(period) for period in periods
         )
+
+    def begins_after_repair(self, periods: Sequence[_Period]) -> bool:
+        """Return whether there are periods, and none begins before the repair."""
+        return bool(periods) and all(period.start_ns >= self._repair_ns for period in periods)
 
     def seconds_after_repair(self, outages: Iterable[_Period]) -> float:
         """Return the downtime after the repair, in an outage that waited for it."""

@@ -64,6 +64,10 @@ class Fault(NamedTuple):
         """Whether its effect depends on the site and the host of the master."""
         return self.is_loss or self.is_partition
 
+    def move_to(self, host: str) -> Fault:
+        """Return the same fault of another host, or of the same process on it."""
+        return self._replace(names=(*self.names[:-1], host))
+
     def list_hosts(self, design: DesignSpec) -> set[str]:
         """Return the hosts that the fault affects; none for a link."""
         if self.host:

@@ -1,6 +1,6 @@
 """`FaultResult`: the outcome of one fault in one design, as numbers and enums.
 
-``comparison.py`` compares two of them, a study stores them, and every table words them.
+``comparison.py`` compares two of them, and `PlacedResults` has one for each placement.
 """
 
 from collections.abc import Mapping
@@ -74,6 +74,7 @@ class FaultResult:
         is_loss: whether the fault is the loss of a host or a site.
         promotes_replica: whether a master is replaced in any trial.
         is_down_after_repair: whether every lasting outage begins only with the repair.
+        is_split_after_repair: the same for every lasting split brain.
         yields_to_operator: whether an operator on call ends the lasting outage before the repair.
         worst: the worst trials, which only a gate judges; a study does not store them.
     """
@@ -92,6 +93,7 @@ class FaultResult:
     is_loss: bool = False
     promotes_replica: bool = False
     is_down_after_repair: bool = False
+    is_split_after_repair: bool = False
     yields_to_operator: bool = False
     worst: WorstTrials = field(default_factory=WorstTrials)
 

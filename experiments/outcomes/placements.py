@@ -5,6 +5,7 @@ than its file says. A placement is simulated as the design with that host as its
 and with the operator's steps done: the old master is a replica, and Sentinels have been moved.
 """
 
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from typing import Final, NamedTuple
 
@@ -122,6 +123,29 @@ def reached_placements(outcomes: Iterable[FaultOutcome]) -> list[Placement]:
             for store, host in trial.new_masters.items():
                 placements.add(Placement(store, host))
     return sorted(placements)
+
+
+def join_placements(design: DesignSpec, placements: Collection[Placement]) -> list[Placement]:
+    """Return a placement for each site to which several masters can move, with all of them there.
+
+    Only then is the loss of their old site harmless, or a partition between them and their clients.
+    """
+    moves_by_site = defaultdict[str, dict[str, str]](dict)
+    for server in design.programs():
+        is_reached = Placement(server.group, server.host) in placements
+        if not (is_reached and server.system.stores_data and server.copies):
+            continue
+
+        site = design.hosts[server.host].site
+        if site != design.hosts[server.copies].site:
+            moves_by_site[site].setdefault(server.group, server.host)
+
+    joint = []
+    for moves in moves_by_site.values():
+        (store, host), *others = moves.items()
+        if others:
+            joint.append(Placement(store, host, tuple(others)))
+    return joint
 
 
 def locate_masters(

@@ -28,20 +28,12 @@ class _Origin(NamedTuple):
     per_year: float
 
 
-class LossRate(NamedTuple):
-    """The rate of outages of a host or site, and the probability that one hits each host."""
-
-    per_year: float
-    p_hit: float
-
-
 class FaultRates:
     """The rates of the faults of a design under a profile."""
 
     def __init__(self, design: DesignSpec, profile: ProfileSpec) -> None:
         self._per_year: dict[Fault, float] = defaultdict(float)
         self._origins: dict[Fault, list[_Origin]] = defaultdict(list)
-        self._site_losses: dict[Fault, list[LossRate]] = defaultdict(list)
 
         for name, spec in profile.list_faults(design.sites):
             if spec.every is None:
@@ -59,16 +51,7 @@ class FaultRates:
                 if not per_year or (is_site and fault.kind != spec.fault):
                     continue
 
-                if is_site:
-                    p_hit = spec.options.share or 1.0
-                    self._site_losses[fault].append(LossRate(per_year=long_per_year, p_hit=p_hit))
                 self._origins[fault].append(_Origin(name=name, per_year=per_year))
-
-    def list_losses(self, loss: Fault) -> list[LossRate]:
-        """Return the rates of a host's loss, or of the outages that may hit a site's hosts."""
-        if loss.sort == "site":
-            return self._site_losses.get(loss, [])
-        return [LossRate(per_year=each.per_year, p_hit=1.0) for each in self._origins.get(loss, ())]
 
     def name_source(self, fault: Fault) -> str:
         """Return the profile's fault that contributes most to a rate; empty if none does."""

@@ -1,6 +1,6 @@
 """Summarise the trials of one fault as a `FaultResult`."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import fields
 from statistics import median, median_low
 from typing import Final
@@ -8,6 +8,8 @@ from typing import Final
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S, Consequences
 from sengu.experiments.outcomes.fault_result import NEW_SHARE, FaultResult, Harm, WorstTrials
 from sengu.experiments.outcomes.fault_row import fault_row, recovery_rank
+from sengu.experiments.outcomes.placed_results import PlacedResults, place_results
+from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import Margin
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
@@ -56,6 +58,7 @@ class TrialSummary(FaultResult):
             is_loss=outcome.mode.is_loss,
             promotes_replica=any(trial.failover_s is not None for trial in trials),
             is_down_after_repair=self._is_down_after_repair(),
+            is_split_after_repair=self._is_split_after_repair(),
             worst=_find_worst(outcome),
         )
 
@@ -87,10 +90,22 @@ class TrialSummary(FaultResult):
         is_late = all(trial.first_outage_s or not trial.before_repair_s for trial in trials)
         return bool(trials) and is_late and not self.outcome.mode.passes
 
+    def _is_split_after_repair(self) -> bool:
+        trials = self.select(Harm.TWO_MASTERS)
+        is_late = all(trial.splits_after_repair for trial in trials)
+        return bool(trials) and is_late and not self.outcome.mode.passes
+
 
 def summarise(outcome: FaultOutcome | None) -> FaultResult:
     """Return the result of some trials. A fault that a design cannot have is harmless."""
     return TrialSummary(outcome) if outcome else FaultResult()
+
+
+def summarise_placements(
+    outcomes: Mapping[Placement, FaultOutcome],
+) -> PlacedResults[TrialSummary]:
+    """Return the results of a fault's trials in the initial placement, and in any others."""
+    return place_results({key: TrialSummary(outcome) for key, outcome in outcomes.items()})
 
 
 def _list_harms(trial: Consequences, wait_s: float | None) -> Iterator[Harm]:

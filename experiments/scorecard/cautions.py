@@ -70,7 +70,7 @@ def list_hidden_losses(
 
     for option in options:
         results = [row.results.get(option.name) for row in shown if row.fault.is_loss]
-        is_shown = any(each and each.is_usual(Harm.DOWN) for each in results)
+        is_shown = any(each and each.initial.is_usual(Harm.DOWN) for each in results)
         hosts = [host for host in option.fatal_hosts if host not in always_fatal]
         if hosts and not is_shown:
             subject = names.name_fully(option)

@@ -48,6 +48,8 @@ class GridCell(NamedTuple):
         harm: the gravest harm that the text names, if that does not end by itself.
         trials: the number of trials of a fault.
         fault: the fault of its row, if this design has another name for it.
+        end: the words on what ends its harm, with which the first remark begins.
+        is_trade_off: whether it is marked as worse although it also has a gain.
     """
 
     design: str
@@ -63,6 +65,8 @@ class GridCell(NamedTuple):
     harm: Harm | None = None
     trials: int | None = None
     fault: str = ""
+    end: str = ""
+    is_trade_off: bool = False
 
 
 class GridRow(NamedTuple):

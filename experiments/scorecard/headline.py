@@ -20,15 +20,14 @@ from sengu.experiments.estimate.conclusion.record import (
 from sengu.experiments.estimate.conclusion.steps import weigh_summary
 from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.outcomes.clauses import hosts_of_masters
-from sengu.experiments.outcomes.comparison import Quantity
+from sengu.experiments.outcomes.comparison import Quantity, compare_results
 from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
-from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.scorecard.annual_rows import fit_format, fit_unit, write_level
 from sengu.experiments.scorecard.names import Names
-from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
+from sengu.experiments.text.outcomes.cell_words import write_wait
 
 
 class Headline(NamedTuple):
@@ -260,7 +259,7 @@ class HeadlineWriter:
                 return Headline(text, leader, step, [cost, gain])
             return Headline(text, leader, step, [cost])
         if not lost:
-            return None
+            return self._refute_later_loss(verdict, step, gain)
 
         is_failover = self._is_failover(step, lost)
         if gain is None:
@@ -271,6 +270,19 @@ class HeadlineWriter:
         text = f"{verdict} {aim}; {rival} would {self._predict(gain).removesuffix(' a year')}"
         return Headline(text, leader, step, [gain])
 
+    def _refute_later_loss(
+        self, verdict: str, step: OptionStep, gain: Change | None
+    ) -> Headline | None:
+        """Say that a rival loses the second failover, if it does."""
+        if not _list_lost_later(step):
+            return None
+
+        rival = self.names.name(step.end)
+        if gain is None:
+            return Headline(f"{verdict}: {rival} loses the second failover", step.start, step)
+        text = f"{verdict} for the second failover; {rival} would {self._predict(gain)}"
+        return Headline(text, step.start, step, [gain])
+
     def _describe_lesser_difference(self, verdict: str) -> Headline | None:
         """Name a rival that differs only in a wait, or in a metric that decides nothing."""
         rivals = sorted(self._main.rivals, key=lambda step: step.end.name)
@@ -279,7 +291,7 @@ class HeadlineWriter:
             # The shortest wait is the runner-up's, unless all are longer than the leader's.
             after_s, before_s, noun, step = min(waits, key=lambda each: each[0])
             rival = self.names.name(step.end)
-            levels = _join_levels(_write_wait(before_s), _write_wait(after_s))
+            levels = _join_levels(_write_seconds(before_s), _write_seconds(after_s))
             verb = "only shortens" if after_s < before_s else "lengthens"
             return Headline(f"{verdict}: {rival} {verb} {noun} {levels}", step.start, step)
 
@@ -294,10 +306,10 @@ class HeadlineWriter:
         """Return a suffix with the range of the first incident's outages, if they differ."""
         names = [option.name for option in self._main.options]
         for row in self._list_incidents(self._main.reference)[:1]:
-            waits_s = [row.results[name].wait_s for name in names if name in row.results]
+            waits_s = [row.results[name].initial.wait_s for name in names if name in row.results]
             is_marked = any(row.mark(self._main.reference.name, name) for name in names)
-            if is_marked and all(each.has_wait for each in row.results.values()):
-                levels = _join_levels(_write_wait(min(waits_s)), _write_wait(max(waits_s)))
+            if is_marked and all(each.initial.has_wait for each in row.results.values()):
+                levels = _join_levels(_write_seconds(min(waits_s)), _write_seconds(max(waits_s)))
                 return f" in a year; one outage takes {levels}"
         return ""
 
@@ -362,7 +374,7 @@ class HeadlineWriter:
             return False
 
         rows = [row for row in self.points.compared if row.name_in(name).target in lost]
-        results = [row.results[name] for row in rows if name in row.results]
+        results = [row.results[name].initial for row in rows if name in row.results]
         return not any(result.is_usual(Harm.TWO_MASTERS) for result in results)
 
     def _list_incidents(self, chosen: ComparedOption) -> list[ComparedFault]:
@@ -372,12 +384,16 @@ class HeadlineWriter:
         """Yield each shown outage that a step clearly changes: after, before, and its noun."""
         start, end = step.start.name, step.end.name
         for row in self._list_incidents(step.start):
-            before, after = row.results.get(start), row.results.get(end)
-            if not (before and after and before.has_wait and after.has_wait):
+            if start not in row.results or end not in row.results:
+                continue
+
+            before = row.results[start].initial
+            after = row.results[end].initial
+            if not (before.has_wait and after.has_wait):
                 continue
 
             is_recorded = row.marks is not None and bool(row.mark(start, end))
-            is_judged = is_recorded or row.compare(start, end).deciding is Quantity.WAIT
+            is_judged = is_recorded or compare_results(before, after).deciding is Quantity.WAIT
             if is_judged and round(before.wait_s) != round(after.wait_s):
                 noun = "a failover" if before.promotes_replica else "an outage"
                 yield after.wait_s, before.wait_s, noun
@@ -433,6 +449,14 @@ def _list_deciding(changes: Sequence[Change]) -> list[Change]:
     return [change for change in changes if change.decides]
 
 
+def _list_lost_later(step: OptionStep) -> list[str]:
+    """Return the hosts whose death only the end of a step does not survive after a failover."""
+    before = {*step.start.fatal_hosts, *step.start.later_fatal_hosts}
+    after = {*step.end.fatal_hosts, *step.end.later_fatal_hosts}
+    lost = [host for host in step.end.later_fatal_hosts if host not in before]
+    return lost if len(after) > len(before) else []
+
+
 def _list_changed(step: OptionStep) -> list[str]:
     """Return the parameters whose values a step changes."""
     return [key for key, value in step.end.values.items() if value != step.start.values[key]]
@@ -461,11 +485,11 @@ def _join_levels(before: str, after: str) -> str:
     return f"from {number if number and after.endswith(f' {unit}') else before} to {after}"
 
 
+def _write_seconds(wait_s: float) -> str:
+    return write_wait(wait_s) if round(wait_s) else "0 s"
+
+
 def _state_direction(change: Change) -> str:
     """Return a change as a clause without its levels: ``downtime falls``."""
     verb = "rise" if change.is_rise else "fall"
     return f"{_name_metric(change.metric)} {verb}{'' if change.metric.is_count else 's'}"
-
-
-def _write_wait(wait_s: float) -> str:
-    return f"{wait_s:,.0f} s" if wait_s <= SLOW_S else format_seconds(wait_s)

@@ -64,9 +64,10 @@ def _write_heading(column: GridColumn, gap: str) -> str:
 
 
 def _write_cell(cell: GridCell, *, has_bounds: bool) -> str:
-    text = f"{cell.mark}: {cell.text}" if cell.mark else cell.text
+    verdict = "trade-off" if cell.is_trade_off else cell.mark
+    text = f"{verdict}: {cell.text}" if verdict else cell.text
     remarks = list(cell.remarks)
-    if cell.harm and remarks:
+    if cell.end:
         text += f" {remarks.pop(0)}"
 
     bounds = f"\n({cell.bounds})" if has_bounds and cell.bounds else ""

@@ -8,7 +8,10 @@ import numpy as np
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import FAILOVER_OUTAGE
 from sengu.experiments.estimate.failover_outages import FailoverOutages
+from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.migration.document import parse_point_name
+from sengu.experiments.outcomes.placed_results import place_results
+from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.scorecard.building import ScorecardBuilder
@@ -52,6 +55,7 @@ def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=N
     """Return a sweep with a list of means for each metric; ``error`` is their relative error."""
     recovering = {name: np.full(30, 7.0) for name in names if name not in staying_down}
     outages = FailoverOutages("a", recovering, other_fatal_hosts or {})
+    outages = outages._replace(later_fatal_hosts=options.pop("later_fatal_hosts", {}))
 
     summaries = []
     for index, name in enumerate(names):
@@ -64,6 +68,15 @@ def given_sweep(names, means, *, error=0.1, staying_down=(), other_fatal_hosts=N
         summary = DesignSummary(name, "p", 100, 0, 100.0, "year", 100, numbers)
         summaries.append(replace(summary, swept_values=parse_point_name(name)))
     return SweptPoints(GivenEstimates(summaries), summaries, outages=outages, **options)
+
+
+def given_fault(fault, results, moved=None, **fields):
+    """Return a fault with a result for each design, and with any others by design and placement."""
+    placed = {
+        name: place_results({INITIAL: result, **(moved or {}).get(name, {})})
+        for name, result in results.items()
+    }
+    return ComparedFault(fault, placed, **fields)
 
 
 def compare_points(sweep, asked=(), words=None, decided=None):

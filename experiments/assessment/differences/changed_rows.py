@@ -8,8 +8,6 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.changes import (
-    UNCHANGED,
-    WORSE,
     FaultChange,
     find_changes,
     sort_changes,
@@ -82,7 +80,7 @@ def _compare_moved(
     """Yield the changes in a placement that both designs can have. One trial selects suspects."""
     for row in match_faults([now.screen(placement), before.screen(old_placement)]):
         new, old = row.found
-        differs = FaultChange(row.name, before=old, now=new).direction != UNCHANGED
+        differs = FaultChange(row.name, before=old, now=new).verdict != "alike"
         is_notable = now.has_many_trials(new, placement) or before.has_many_trials(
             old, old_placement
         )
@@ -96,7 +94,7 @@ def _compare_moved(
             placement=placement,
             old_placement=old_placement,
         )
-        if change.direction != UNCHANGED:
+        if change.verdict != "alike":
             yield change
 
 
@@ -125,7 +123,8 @@ def _compare_new_placement(
 
         # The rows are sorted, so the first is the worst.
         worst = next(iter(similar), None)
-        if FaultChange(outcome.fault, worst.outcome if worst else None, outcome).direction != WORSE:
+        screened = FaultChange(outcome.fault, worst.outcome if worst else None, outcome)
+        if not screened.difference.is_worse:
             continue
 
         change = FaultChange(
@@ -135,7 +134,7 @@ def _compare_new_placement(
             placement=placement,
             old_placement=worst.placement if worst else INITIAL,
         )
-        if change.direction == WORSE:
+        if change.difference.is_worse:
             yield change
 
 

@@ -10,6 +10,7 @@ from sengu.experiments.outcomes.comparison import (
     GATE,
     Quantity,
     ResultDifference,
+    Verdict,
     compare_results,
 )
 from sengu.experiments.outcomes.consequences import LONG_S, Consequences
@@ -29,11 +30,6 @@ from sengu.experiments.results.margins import (
     judge_trials,
 )
 from sengu.experiments.simulation.trials.causes import HarmKind
-
-BETTER: Final = -1
-UNCHANGED: Final = 0
-WORSE: Final = 1
-"""The directions in which a row of the table can change."""
 
 FEW_WRITES: Final = 10
 """Heuristic: up to this many writes may be in flight during a normal failover."""
@@ -87,24 +83,14 @@ class FaultChange(NamedTuple):
         return compare_results(summarise(self.before), summarise(self.now), GATE)
 
     @property
-    def direction(self) -> int:
-        """`WORSE` if any quantity is worse, else `BETTER` if any is better, else `UNCHANGED`."""
-        worse, better, _ = self.difference
-        if worse:
-            return WORSE
-        return BETTER if better else UNCHANGED
-
-    @property
-    def mixed(self) -> bool:
-        """Whether one quantity is worse and another is better."""
-        worse, better, _ = self.difference
-        return bool(worse and better)
+    def verdict(self) -> Verdict:
+        """The verdict of that difference."""
+        return self.difference.verdict
 
     @property
     def only_after(self) -> bool:
         """Whether the only change is that redundancy is not restored after the fault."""
-        worse, better, _ = self.difference
-        return worse == (Quantity.OPERATOR,) and not better
+        return self.difference.quantities == (Quantity.OPERATOR,) and self.verdict == "worse"
 
     def exceeds(self, limit_s: float) -> str:
         """Return the harm by which this fault fails a CI check; empty if it passes.
@@ -135,24 +121,28 @@ def find_changes(before: SurveyedDesign, now: SurveyedDesign) -> list[FaultChang
     for row in match_faults([now, before]):
         new_outcome, old_outcome = row.found
         change = FaultChange(row.name, before=old_outcome, now=new_outcome)
-        if change.direction != UNCHANGED:
+        if change.verdict != "alike":
             changes.append(change)
     return sort_changes(changes)
 
 
 def sort_changes(changes: Iterable[FaultChange]) -> list[FaultChange]:
     """Sort some changes: worse, mixed, less protected, then better. Each group keeps its order."""
-    return sorted(changes, key=lambda change: (-change.direction, change.only_after, change.mixed))
+
+    def rank(change: FaultChange) -> tuple[bool, ...]:
+        return change.verdict == "better", change.only_after, change.verdict == "trade-off"
+
+    return sorted(changes, key=rank)
 
 
 def change_headline(changed: Sequence[FaultChange], now: str, before: str) -> str:
     """Summarise a change in one sentence: ``new against old: 2 faults are worse; 1 is better``."""
     names = f"{now} against {before}"
-    better = sum(change.direction == BETTER for change in changed)
+    better = sum(change.verdict == "better" for change in changed)
     if better == len(changed):
         return f"{names}: nothing is worse, {better or 'nothing'} better"
 
-    mixed = sum(change.mixed for change in changed)
+    mixed = sum(change.verdict == "trade-off" for change in changed)
     unprotected = sum(change.only_after for change in changed)
     counts = {
         "worse": len(changed) - better - mixed - unprotected,

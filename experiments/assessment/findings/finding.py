@@ -14,7 +14,6 @@ from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.base.stores.cause import Cause
 
@@ -310,11 +309,6 @@ class Finding(NamedTuple):
     def origin(self) -> str:
         """Its place in the profile, if its share of the annual figures is not known."""
         return f"part of {self.part_of}" if self.part_of else "no rate"
-
-    @property
-    def frequency(self) -> str:
-        """`per_year` in words, or empty."""
-        return f"about {format_rate(self.per_year)}" if self.per_year else ""
 
     @property
     def cause(self) -> str:

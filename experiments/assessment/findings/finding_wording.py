@@ -50,11 +50,14 @@ def name_harm(finding: Finding) -> str:
 
 
 def describe_heading(finding: Finding) -> str:
-    """Return a sentence with the annual share and frequency; without a rate, with the effect."""
+    """Return a sentence with the annual share and amount; without a rate, with the effect."""
     annual = finding.annual
     if annual is None:
         return f"{finding.when}, {finding.effect} ({finding.origin})."
-    return f"{capitalise_first(annual.faults)}: {annual.share}, {annual.frequency}."
+
+    is_only_downtime = annual.amounts.keys() == {"outage"}
+    amounts = annual.text if is_only_downtime else f"{annual.share}, {annual.cost}"
+    return f"{capitalise_first(annual.faults)}: {amounts}."
 
 
 def list_details(finding: Finding, *, with_shares: bool = True) -> list[tuple[str, str]]:

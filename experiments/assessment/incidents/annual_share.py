@@ -1,13 +1,11 @@
 """The part of a design's annual figures that one fault of a finding accounts for."""
 
 from collections.abc import Mapping, Sequence
-from math import isfinite
 from typing import NamedTuple
 
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, HarmGroup
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import formatter_for
 from sengu.experiments.simulation.trials.causes import HarmKind
@@ -69,26 +67,15 @@ class AnnualShare(NamedTuple):
         return sum(group.per_year for group in self.groups if group.harm == self.group.harm)
 
     @property
-    def faults_per_year(self) -> float:
-        """The annual frequency of its fault, whether or not it does this harm."""
-        # The groups of two extents have the same faults.
-        own = [group for group in self.groups if group.harm == self.group.harm]
-        rates = {group.source.name: group.rate for group in own}
-        return sum(rates.values())
+    def cost(self) -> str:
+        """The amount of its main harm, such as ``20 s of downtime a year``.
 
-    @property
-    def frequency(self) -> str:
-        """`per_year` in words, with what is counted unless every fault does this harm.
-
-        A brief split brain is always named, since the split-brain risk does not count it.
+        Its incidents are only the harmful cases, so their frequency would contradict the fault's.
         """
-        harm_rate = format_rate(self.per_year)
-        fault_rate = self.faults_per_year
-        counts_every_fault = isfinite(fault_rate) and format_rate(fault_rate) == harm_rate
-        is_brief_split = self.group.harm == "split brain" and not self.group.is_severe
-        if counts_every_fault and not is_brief_split:
-            return f"about {harm_rate}"
-        return f"in {self.group.noun} about {harm_rate}"
+        harm = self.group.harm
+        metric = METRIC_OF_HARM[harm]
+        amount = formatter_for(metric)(self.amounts[harm])
+        return f"{amount} {'' if metric.is_count else 'of '}{metric.name} a year"
 
     @property
     def weighted_s(self) -> float:

@@ -1,6 +1,5 @@
 """The single faults of several designs, side by side, and the trials that such a table needs.
 
-cells.py       one fault in one design, in each placement of the masters
 rows.py        one fault in every design, and the order of the rows
 trials.py      the further trials that some rows need
 cases.py       the faults that a scorecard shows, and their trials

@@ -1,26 +1,30 @@
 """Choose the single faults of a scorecard, and give them enough trials.
 
-A *case* is a fault with a placement of the masters. A scorecard has the death of the master's host,
+A *case* is a fault in every design and placement. A scorecard has the death of the master's host,
 and one case whose lasting harm differs. Which one depends on the design that the year will choose,
 so each design gets its own.
 """
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from operator import itemgetter
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import Counterparts
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.incidents.examples import OPERATORS
-from sengu.experiments.assessment.table.rows import match_rows
+from sengu.experiments.assessment.table.rows import Case, match_rows
 from sengu.experiments.assessment.table.trials import DesignTrials
 from sengu.experiments.assessment.verdict.evidence import choose_many_seeds
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
+from sengu.experiments.assessment.verdict.outcome_wording import hits_moved_master
 from sengu.experiments.estimate.fault_trials import MAX_FATAL
-from sengu.experiments.outcomes.clauses import list_stores_by_master
+from sengu.experiments.outcomes.clauses import hosts_of_masters, list_stores_by_master
 from sengu.experiments.outcomes.failure_modes import build_failure_mode
 from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.fault_result import FATAL, FaultResult, Harm
+from sengu.experiments.outcomes.gravity import find_lasting_harms, select_gravest
+from sengu.experiments.outcomes.placed_results import PlacedResults, place_results
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import TrialSummary, split_at_gaps
 from sengu.experiments.results.margins import Margin
@@ -37,35 +41,62 @@ _ATTENDED_S: Final = 12 * 3600.0
 """Heuristic: in a fault this long, an operator on call has the time for any remedy."""
 
 
+type _Cells = Sequence[PlacedResults[TrialSummary] | None]
+
+
 class ComparedCase(NamedTuple):
-    """A fault in one placement, with its name in each design; None if that lacks the target."""
+    """A fault with its name in each design; None if that lacks the target."""
 
     fault: Fault
     faults: tuple[Fault | None, ...]
-    placement: Placement = INITIAL
 
-    def read(self, designs: Sequence[DesignTrials]) -> list[TrialSummary | None]:
+    def list_followed(self, designs: Sequence[DesignTrials]) -> list[Sequence[str]]:
+        """Return the stores whose master it follows: it must be a master's death in each design."""
+        stores: list[Sequence[str]] = []
+        for fault, trials in zip(self.faults, designs, strict=True):
+            if fault is None:
+                stores.append(())
+            elif fault.is_loss and fault.host in list_stores_by_master(trials.design):
+                stores.append(list_stores_by_master(trials.design)[fault.host])
+            else:
+                return [()] * len(designs)
+        return stores
+
+    def list_cases(self, designs: Sequence[DesignTrials]) -> list[list[Case]]:
+        """Return the fault of each placement, in each design."""
+        columns = zip(self.faults, designs, self.list_followed(designs), strict=True)
+        return [each.list_cases(fault, stores) if fault else [] for fault, each, stores in columns]
+
+    def read(self, designs: Sequence[DesignTrials]) -> _Cells:
         """Return its trials so far in each design."""
-        pairs = zip(self.faults, designs, strict=True)
-        found = [
-            each.outcomes[fault].get(self.placement) if fault else None for fault, each in pairs
-        ]
-        return [TrialSummary(outcome) if outcome else None for outcome in found]
+        columns = zip(self.faults, designs, self.list_followed(designs), strict=True)
+        return [each.read(fault, stores) if fault else None for fault, each, stores in columns]
+
+    def read_own(self, designs: Sequence[DesignTrials]) -> _Cells:
+        """Return those without a replica's death as master, which the master's row covers."""
+        if any(self.list_followed(designs)):
+            return self.read(designs)
+
+        cells: list[PlacedResults[TrialSummary] | None] = []
+        for fault, cell in zip(self.faults, self.read(designs), strict=True):
+            if fault and cell:
+                keys = [key for key in cell.trials if not hits_moved_master(fault, key)]
+                cells.append(place_results({key: cell.trials[key] for key in keys}))
+            else:
+                cells.append(None)
+        return cells
 
     def extend(self, designs: Sequence[DesignTrials], seeds: range) -> None:
-        """Give it at least these seeds in each design."""
-        for fault, trials in zip(self.faults, designs, strict=True):
-            if fault:
-                trials.extend_to([(fault, self.placement)], seeds)
+        """Give it at least these seeds in each design and placement."""
+        for cases, trials in zip(self.list_cases(designs), designs, strict=True):
+            trials.extend_to(cases, seeds)
 
 
 def list_cases(designs: Sequence[DesignTrials]) -> Iterator[ComparedCase]:
-    """Yield each fault that a row may show, in each placement that the first design has."""
+    """Yield each fault that a row may show."""
     for row in match_rows(designs):
-        placements = row.cells[0].trials if row.cells[0] else [INITIAL]
-        for placement in placements:
-            if row.fault.kind in KINDS and not placement.is_temporary:
-                yield ComparedCase(row.fault, row.faults, placement)
+        if row.fault.kind in KINDS:
+            yield ComparedCase(row.fault, row.faults)
 
 
 def list_lasting_harms(results: Sequence[FaultResult | None]) -> list[tuple[object, ...] | None]:
@@ -78,6 +109,16 @@ def list_lasting_harms(results: Sequence[FaultResult | None]) -> list[tuple[obje
 def changes_harm(results: Sequence[FaultResult | None]) -> bool:
     """Return whether the usual lasting harms differ between the designs that have a fault."""
     return len(set(filter(None, list_lasting_harms(results)))) > 1
+
+
+def split_by_placement(cells: _Cells) -> dict[Placement, list[FaultResult | None]]:
+    """Return the result of each design, in each lasting placement that any of them has."""
+    placements = sorted({*cell.trials for cell in cells if cell})
+    return {
+        placement: [cell.trials.get(placement) if cell else None for cell in cells]
+        for placement in placements
+        if not placement.is_temporary
+    }
 
 
 def find_death(designs: Sequence[DesignTrials], host: str, store: str) -> ComparedCase | None:
@@ -106,18 +147,26 @@ def choose_cases(
     designs: Sequence[DesignTrials], death: ComparedCase | None
 ) -> list[ComparedCase | None]:
     """Return the case that best explains the choice of each design, with enough trials."""
-    known = list_lasting_harms(death.read(designs)) if death else None
-    cases = {case: case.read(designs) for case in list_cases(designs)}
+    deaths = split_by_placement(death.read(designs)) if death else {}
+    known = list_lasting_harms(deaths[INITIAL]) if deaths else None
+    cases = {case: case.read_own(designs) for case in list_cases(designs)}
+    cases = {
+        case: cells for case, cells in cases.items() if not death or case.faults != death.faults
+    }
     completed = set()
+
+    def rank_case(case: ComparedCase, column: int) -> tuple[float, ...]:
+        """Return the sort key of its most telling placement; empty if it explains nothing."""
+        ranks = [
+            (rank, *_rank_likelihood(case, placement, designs))
+            for placement, results in split_by_placement(cases[case]).items()
+            if (rank := _rank_harm(case, results, column)) and list_lasting_harms(results) != known
+        ]
+        return min(ranks, default=())
 
     def choose(column: int) -> ComparedCase | None:
         while True:
-            ranks = {
-                case: (rank, *_rank_likelihood(case, designs))
-                for case, results in cases.items()
-                if (rank := _rank_harm(case, results, column))
-                and list_lasting_harms(results) != known
-            }
+            ranks = {case: rank for case in cases if (rank := rank_case(case, column))}
             best = min(ranks, key=lambda case: (ranks[case], case.fault), default=None)
             if best is None or best in completed:
                 return best
@@ -125,7 +174,7 @@ def choose_cases(
             # The row is about its usual harms, which the usual trials show.
             best.extend(designs, designs[0].evaluator.seeds)
             completed.add(best)
-            cases[best] = best.read(designs)
+            cases[best] = best.read_own(designs)
 
     return [choose(column) for column in range(len(designs))]
 
@@ -144,12 +193,14 @@ def _rank_harm(case: ComparedCase, results: Sequence[FaultResult | None], column
     return 2 if case.fault.is_loss and not own.is_usually_fatal else 3
 
 
-def _rank_likelihood(case: ComparedCase, designs: Sequence[DesignTrials]) -> tuple[float, ...]:
+def _rank_likelihood(
+    case: ComparedCase, placement: Placement, designs: Sequence[DesignTrials]
+) -> tuple[float, ...]:
     """Return a sort key, by the rate in a design that has the fault and not only its equal."""
     pairs = zip(case.faults, designs, strict=True)
     own = [(fault, each) for fault, each in pairs if fault and fault.sort == case.fault.sort]
     per_year = max((each.rates.per_year(fault) for fault, each in own), default=0.0)
-    return not per_year, case.placement != INITIAL, -per_year, KINDS.index(case.fault.kind)
+    return not per_year, placement != INITIAL, -per_year, KINDS.index(case.fault.kind)
 
 
 def complete_case(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
@@ -159,7 +210,7 @@ def complete_case(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
 
     stages = (choose_failover_seeds(evaluator), choose_many_seeds(evaluator))
     for seeds, is_first in zip(stages, (True, False), strict=True):
-        results = case.read(designs)
+        results = [cell.initial if cell else None for cell in case.read(designs)]
         known = list(filter(None, results))
         longest_s = max((each.wait_s for each in known if each.has_wait), default=0.0)
 
@@ -170,16 +221,22 @@ def complete_case(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
                 continue
             is_timed = is_first and (result.varies or (result.has_wait and result.longest_wait_s))
             if is_timed or (is_doubtful and result.has_wait) or _is_imprecise(result, longest_s):
-                trials.extend_to([(fault, case.placement)], seeds)
+                trials.extend_to([(fault, INITIAL)], seeds)
+
+    # After a failover, only a harm that the cell may name needs its share.
+    columns = zip(case.list_cases(designs), case.read(designs), designs, strict=True)
+    for cases, cell, trials in columns:
+        varying = [key for key in cell.moved if cell.trials[key].varies] if cell else []
+        trials.extend_to([each for each in cases if each[1] in varying], stages[0])
 
 
 def complete_like_table(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
     """Give a case the trials of an outcome table: many in every design, if those of any differ."""
-    if not any(result and result.varies for result in case.read(designs)):
+    if not any(cell and cell.initial.varies for cell in case.read(designs)):
         return
     for fault, trials in zip(case.faults, designs, strict=True):
         if fault:
-            trials.extend([(fault, case.placement)], many=True)
+            trials.extend([(fault, INITIAL)], many=True)
 
 
 def _has_doubtful_harm(result: FaultResult) -> bool:
@@ -197,8 +254,8 @@ def _is_imprecise(result: FaultResult, longest_s: float) -> bool:
     return _IMPRECISE_S.is_exceeded(high_s - low_s, max(longest_s, high_s))
 
 
-def list_fatal_cases(trials: DesignTrials, shown: Sequence[Fault | None]) -> Iterator[ComparedCase]:
-    """Yield the likeliest lasting harms of one design, apart from the faults that are ``shown``.
+def list_fatal_cases(trials: DesignTrials, shown: Sequence[Fault | None]) -> list[ComparedCase]:
+    """Return the gravest and the likeliest lasting harm of one design, apart from those ``shown``.
 
     No design survives the loss of its only site.
     """
@@ -207,19 +264,37 @@ def list_fatal_cases(trials: DesignTrials, shown: Sequence[Fault | None]) -> Ite
         case
         for case in list_cases([trials])
         if trials.rates.per_year(case.fault) and (has_sites or case.fault.sort != "site")
+        if case.fault not in shown
     ]
-    cases.sort(key=lambda case: (case.placement != INITIAL, -trials.rates.per_year(case.fault)))
 
-    def is_fatal(case: ComparedCase) -> bool:
-        return all(each and each.is_usually_fatal for each in case.read([trials]))
+    # One trial misses half of the races between a master's restart and its failover.
+    seeds = trials.evaluator.seeds
+    completed = {case for case in cases if _restarts_master(case.fault, trials)}
+    for case in sorted(completed):
+        case.extend([trials], seeds)
 
-    named = list(shown)
-    for case in filter(is_fatal, cases):
-        if case.fault not in named and len(named) < len(shown) + MAX_FATAL:
-            case.extend([trials], trials.evaluator.seeds)
-            if is_fatal(case):
-                named.append(case.fault)
-                yield case
+    while True:
+        harms = {}
+        for case in cases:
+            (cell,) = case.read_own([trials])
+            assert cell is not None
+            for harm in find_lasting_harms(cell, trials.rates.per_year(case.fault)):
+                harms[case, harm.harm] = harm
+
+        selected = [case for case, _ in select_gravest(harms, MAX_FATAL, itemgetter(0))]
+        if completed.issuperset(selected):
+            return selected
+        for case in selected:
+            case.extend([trials], seeds)
+        completed.update(selected)
+
+
+def _restarts_master(fault: Fault, trials: DesignTrials) -> bool:
+    """Return whether a fault is the crash of a server that a replica could replace."""
+    if fault.kind != "kill" or fault.host not in hosts_of_masters(trials.design):
+        return False
+    servers = [each for each in trials.design.programs() if each.system.stores_data]
+    return any((each.process, each.host) == fault.names for each in servers)
 
 
 def add_operator(summary: TrialSummary, trials: DesignTrials, placement: Placement) -> FaultResult:

@@ -23,20 +23,24 @@ from sengu.experiments.assessment.table.cases import (
     find_death,
     list_cases,
     list_fatal_cases,
+    split_by_placement,
 )
 from sengu.experiments.assessment.table.rows import match_rows
 from sengu.experiments.assessment.table.trials import DesignTrials
+from sengu.experiments.assessment.verdict.evidence import screen_sites
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
 from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.estimate.annual.harm import Floats
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.estimate.fault_trials import ComparedFault, FaultTrials, LossVerdicts
 from sengu.experiments.estimate.swept_parts import find_swept_stores
-from sengu.experiments.outcomes.clauses import hosts_of_masters
+from sengu.experiments.outcomes.clauses import hosts_of_masters, list_stores_by_master
 from sengu.experiments.outcomes.fault import lose_host
-from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.outcomes.outcomes import FaultCase
-from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.placed_results import PlacedResults
+from sengu.experiments.outcomes.placements import INITIAL, Placement, join_placements
+from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.margins import LARGE_S, judge_trials
 from sengu.experiments.simulation.trials.waits import FAILURE_DURATION_S
 
@@ -46,9 +50,7 @@ _MAX_OUTAGE_S: Final = 0.99 * FAILURE_DURATION_S
 
 def screen_faults(evaluators: Sequence[FixEvaluator], *, only_losses: bool) -> list[DesignTrials]:
     """Try each fault that a row may show once, in the placements that any design reaches."""
-    placements = [INITIAL]
-    if not only_losses:
-        placements += sorted({*screen_placements(evaluator) for evaluator in evaluators})
+    placements = list_placements(evaluators)
 
     designs = []
     for evaluator in evaluators:
@@ -58,7 +60,26 @@ def screen_faults(evaluators: Sequence[FixEvaluator], *, only_losses: bool) -> l
     return designs
 
 
+def list_placements(evaluators: Sequence[FixEvaluator]) -> list[Placement]:
+    """Return the initial placement, and those that the failovers of any design lead to."""
+    placements = {INITIAL}
+    for evaluator in evaluators:
+        design = evaluator.design.spec
+        reached = screen_placements(evaluator).keys()
+        placements.update(reached, join_placements(design, reached))
+
+        for placement in reached:
+            temporary = placement._replace(is_temporary=True)
+            if temporary.settings(design) != placement.settings(design):
+                placements.add(temporary)
+    return sorted(placements)
+
+
 def _screen(evaluator: FixEvaluator, placement: Placement, only_losses: bool) -> list[FaultCase]:
+    if placement.others:
+        outcomes = screen_sites(evaluator, placement)
+        return [FaultCase(outcome, placement) for outcome in outcomes.values()]
+
     scenario = Scenario(placement=placement)
     modes = []
     for fault, mode in evaluator.variants.faults(scenario).items():
@@ -116,18 +137,22 @@ def read_case(
     faults = dict(zip(designs, case.faults, strict=True))
 
     results = {}
-    for design, summary in zip(designs, case.read(designs), strict=True):
-        if summary and is_attended:
-            results[design] = add_operator(summary, design, case.placement)
-        elif summary:
-            results[design] = summary.detach()
+    for design, cell in zip(designs, case.read(designs), strict=True):
+        if cell is None:
+            continue
 
+        trials = {placement: summary.detach() for placement, summary in cell.trials.items()}
+        if is_attended:
+            trials[INITIAL] = add_operator(cell.initial, design, INITIAL)
+        results[design] = PlacedResults[FaultResult](trials, cell.moved)
+
+    followed = dict(zip(designs, case.list_followed(designs), strict=True))
     own = {name: faults[design] for name, design in columns.items()}
     return ComparedFault(
         fault=case.fault,
         results={name: results[design] for name, design in columns.items() if design in results},
-        placement=case.placement,
         renamed={name: fault for name, fault in own.items() if fault and fault != case.fault},
+        followed={name: followed[design] for name, design in columns.items() if followed[design]},
     )
 
 
@@ -135,13 +160,20 @@ def _settle_losses(designs: Sequence[DesignTrials]) -> None:
     """Give the usual trials to each loss that is a master's, or fatal in only some designs."""
     masters = {*hosts_of_masters(trials.design) for trials in designs}
 
-    def is_doubtful(case: ComparedCase) -> bool:
-        is_master = case.placement == INITIAL and case.fault.host in masters
-        return case.fault.is_loss and (is_master or changes_harm(case.read(designs)))
+    doubtful = []
+    for case in list_cases(designs):
+        if not case.fault.is_loss:
+            continue
 
-    doubtful = list(filter(is_doubtful, list_cases(designs)))
+        pairs = zip(case.faults, designs, strict=True)
+        cells = [trials.read(fault) if fault else None for fault, trials in pairs]
+        for placement, results in split_by_placement(cells).items():
+            is_master = placement == INITIAL and case.fault.host in masters
+            if is_master or changes_harm(results):
+                doubtful.append((case.faults, placement))
+
     for column, trials in enumerate(designs):
-        own = [(case.faults[column], case.placement) for case in doubtful]
+        own = [(faults[column], placement) for faults, placement in doubtful]
         trials.extend([(fault, placement) for fault, placement in own if fault], many=False)
 
 
@@ -189,8 +221,9 @@ def _measure_outages(columns: Mapping[str, DesignTrials]) -> FailoverOutages:
         name: [each for each in list_fatal_hosts(trials) if each != host]
         for name, trials in columns.items()
     }
+    later_fatal_hosts = {name: confirm_later_fatal_hosts(each) for name, each in columns.items()}
     if not host:
-        return FailoverOutages("", {}, other_fatal_hosts)
+        return FailoverOutages("", {}, other_fatal_hosts, later_fatal_hosts=later_fatal_hosts)
 
     store = candidates[host]
     seconds = {}
@@ -210,6 +243,7 @@ def _measure_outages(columns: Mapping[str, DesignTrials]) -> FailoverOutages:
         other_fatal_hosts=other_fatal_hosts,
         store=store,
         write_seconds=_select_recovering(write_seconds),
+        later_fatal_hosts=later_fatal_hosts,
     )
 
 
@@ -232,8 +266,30 @@ def list_fatal_hosts(trials: DesignTrials) -> list[str]:
     tried = {
         host: trials.read(each).initial for host, each in deaths.items() if each in trials.outcomes
     }
-    return [
-        host
-        for host, death in tried.items()
-        if death.is_usual(Harm.DOWN) and not death.is_down_after_repair
+    return [host for host, death in tried.items() if _leaves_users_down(death)]
+
+
+def confirm_later_fatal_hosts(trials: DesignTrials) -> list[str]:
+    """Return the hosts whose death does that only after a failover, by the usual trials.
+
+    A store whose first failover fails has no second one to lose.
+    """
+    fatal = list_fatal_hosts(trials)
+    stuck = {*list_stores_by_master(trials.design).get(host, ()) for host in fatal}
+
+    def is_fatal(host: str, placement: Placement) -> bool:
+        return _leaves_users_down(TrialSummary(trials.outcomes[lose_host(host)][placement]))
+
+    suspects = [
+        (host, placement)
+        for host in trials.design.hosts
+        for placement in trials.outcomes.get(lose_host(host), ())
+        if host not in fatal and not placement.is_temporary and stuck.isdisjoint(placement.moves)
+        if is_fatal(host, placement)
     ]
+    trials.extend([(lose_host(host), placement) for host, placement in suspects], many=False)
+    return sorted({host for host, placement in suspects if is_fatal(host, placement)})
+
+
+def _leaves_users_down(death: FaultResult) -> bool:
+    return death.is_usual(Harm.DOWN) and not death.is_down_after_repair

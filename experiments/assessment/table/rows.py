@@ -7,14 +7,15 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import match_faults
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
-from sengu.experiments.assessment.table.cells import OutcomeCell
 from sengu.experiments.outcomes.clauses import list_stores_by_master
 from sengu.experiments.outcomes.comparison import WIDE, is_worse
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_result import FATAL, Harm
+from sengu.experiments.outcomes.placed_results import PlacedResults
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise_placements
 from sengu.experiments.results.wording import MAX_STORES
 lazy from sengu.experiments.assessment.verdict.survival import Survival
 
@@ -48,9 +49,26 @@ class TriedFaults:
         """The placements in which any fault was tried."""
         return sorted({*trials for trials in self.outcomes.values()})
 
-    def read(self, fault: Fault) -> OutcomeCell:
-        """Summarise the trials of a fault so far."""
-        return OutcomeCell.of(self.outcomes[fault])
+    def list_cases(self, fault: Fault, stores: Collection[str] = ()) -> list[Case]:
+        """Return a fault in each placement. It follows the masters of some ``stores``."""
+        faults = {
+            placement: fault
+            for placement in self.outcomes[fault]
+            if placement.moves.keys().isdisjoint(stores)
+        }
+        for placement in self.placements:
+            if placement.store in stores and not placement.others:
+                faults[placement] = fault.move_to(placement.host)
+        return [(own, placement) for placement, own in faults.items()]
+
+    def read(self, fault: Fault, stores: Collection[str] = ()) -> PlacedResults[TrialSummary]:
+        """Summarise the trials of those cases so far."""
+        outcomes = {
+            placement: self.outcomes[own][placement]
+            for own, placement in self.list_cases(fault, stores)
+            if placement in self.outcomes.get(own, ())
+        }
+        return summarise_placements(outcomes)
 
 
 class Row(NamedTuple):
@@ -63,10 +81,10 @@ class Row(NamedTuple):
 
     fault: Fault
     faults: tuple[Fault | None, ...]
-    cells: tuple[OutcomeCell | None, ...]
+    cells: tuple[PlacedResults[TrialSummary] | None, ...]
 
     @property
-    def known_cells(self) -> list[OutcomeCell]:
+    def known_cells(self) -> list[PlacedResults[TrialSummary]]:
         """The cells of the designs that have the fault."""
         return [cell for cell in self.cells if cell]
 
@@ -84,6 +102,12 @@ class Row(NamedTuple):
             if set(worse).isdisjoint(stated):
                 stated += worse
         return list(dict.fromkeys(stated))
+
+    @property
+    def worse_placements(self) -> list[Placement]:
+        """All placements in which any design does much worse than the first."""
+        changed = filter(None, self.cells[1:])
+        return [*cell.list_worse_placements(self.cells[0], WIDE) for cell in changed]
 
     @property
     def loses_writes(self) -> bool:

@@ -6,7 +6,6 @@ from functools import partial
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
-from sengu.experiments.assessment.table.cells import OutcomeCell
 from sengu.experiments.assessment.table.rows import Case, Row, TriedFaults, match_rows, reread_rows
 from sengu.experiments.assessment.verdict.evidence import extend_trials, extend_varying
 from sengu.experiments.outcomes.failure_modes import FailureMode
@@ -14,7 +13,7 @@ from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.outcomes.trial_summary import TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise_placements
 lazy from sengu.experiments.assessment.verdict.survival import Survival
 
 type _Extension = Callable[
@@ -109,9 +108,10 @@ def _align_trials(designs: Sequence[DesignTrials]) -> None:
         for fault, outcomes in trials.outcomes.items():
             if INITIAL not in outcomes:
                 continue
-            cell = OutcomeCell.of(outcomes)
+            cell = summarise_placements(outcomes)
             if cell.harms or cell.moved:
-                harmful += [(fault, key) for key in (INITIAL, *cell.harmful_placements)]
+                keys = cell.trials if cell.harms else (INITIAL, *cell.harmful_placements)
+                harmful += [(fault, key) for key in keys]
 
     for trials in designs:
         for fault, placement in harmful:
@@ -138,7 +138,7 @@ def _list_cases(row: Row, column: int, *, many: bool) -> Iterator[Case]:
     if fault is None:
         return
 
-    for placement in sorted(row.placements):
+    for placement in sorted({*row.placements, *row.worse_placements}):
         tried = [cell.trials[placement] for cell in row.known_cells if placement in cell.trials]
         if not many or any(trials.varies for trials in tried):
             yield fault, placement

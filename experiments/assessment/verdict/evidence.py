@@ -20,7 +20,12 @@ from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.fault_result import FATAL, MANY_TRIALS, NEW_SHARE, Harm
-from sengu.experiments.outcomes.placements import INITIAL, Placement, reached_placements
+from sengu.experiments.outcomes.placements import (
+    INITIAL,
+    Placement,
+    join_placements,
+    reached_placements,
+)
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 
@@ -98,7 +103,20 @@ def collect_evidence(
         if death and placement not in tables:
             tables[placement] = evaluator.trials.replay(scenario, [death])
 
+    for placement in join_placements(evaluator.design.spec, list(tables)):
+        tables[placement] = screen_sites(evaluator, placement) | tables.get(placement, {})
+
     return add_trials(evaluator, (), {key: list(table.values()) for key, table in tables.items()})
+
+
+def screen_sites(evaluator: FixEvaluator, placement: Placement) -> dict[FailureMode, FaultOutcome]:
+    """Return one trial of each loss or partition of a site, in a placement."""
+    scenario = Scenario((), placement)
+    faults = evaluator.variants.faults(scenario)
+    modes = [
+        mode for fault, mode in faults.items() if fault.depends_on_placement and not fault.host
+    ]
+    return evaluator.trials.replay(scenario, modes, evaluator.seeds[:1])
 
 
 def add_trials(

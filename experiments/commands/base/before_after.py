@@ -1,6 +1,7 @@
 """Try the faults of a design without and with its steps, and find what those make worse."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import product
 from typing import Final
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
@@ -8,12 +9,13 @@ from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.table.rows import Row, list_example_cases, reread_rows
 from sengu.experiments.assessment.table.trials import DesignTrials, complete_rows, list_rows
-from sengu.experiments.assessment.verdict.loss_frequency import estimate_loss_rate
 from sengu.experiments.commands.base.fault_trials import tabulate_outcomes
+from sengu.experiments.estimate.annual.time_shares import measure_time_share
 from sengu.experiments.outcomes.comparison import HARMS, WIDE, compare_results
 from sengu.experiments.outcomes.failure_modes import OPERATIONS
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_result import FATAL, Harm
+from sengu.experiments.outcomes.gravity import GRAVEST_FIRST, select_gravest
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.simulation.trials.causes import HarmKind
@@ -84,31 +86,26 @@ class BeforeAfter:
             table = summarise_outcomes(columns, rows, self._examples)
 
             rows = reread_rows(rows, designs)
-            all_worse = [_find_grown_harm(row, final) for row in rows if row.gets_worse]
+            all_worse = [_find_grown_harm(row) for row in rows if row.gets_worse]
             if plan and plan.residual:
                 all_worse = [self._blame_step(effect, plan) for effect in all_worse]
                 all_worse = _add_new_dangers(all_worse, plan.residual.costs)
-            worse = _select_worse(all_worse, final)
 
-            stated = {(effect.fault, effect.harm) for effect in worse}
-            fatal_losses = [each for each in fatal_losses if (each.fault, each.harm) not in stated]
-            if plan and plan.residual:
-                worse = [self._add_frequency(effect, plan) for effect in worse]
-                fatal_losses[:MAX_LOSSES] = [
-                    self._add_frequency(effect, plan) if effect.harm is Harm.DOWN else effect
-                    for effect in fatal_losses[:MAX_LOSSES]
-                ]
+        all_worse = [_add_frequency(effect, final, plan) for effect in all_worse]
+        worse = _select_worse(all_worse)
+        fatal_losses = [_add_frequency(effect, final, plan) for effect in fatal_losses]
+        fatal_losses = _sort_losses([each for each in fatal_losses if not _is_stated(each, worse)])
 
-        named = {effect.fault for effect in (*worse, *fatal_losses) if effect.harm in FATAL}
+        named = {(effect.fault, effect.harm) for effect in (*worse, *fatal_losses)}
         named.update(_list_fatal_lines(table))
-        others = set(_list_fatal_faults(rows, final.design)) - named
+        others = [each for each in _list_fatal_faults(rows, final.design) if each not in named]
         return Outlook(
             table=table,
             design=final.design,
             worse=worse,
-            more_worse=len(all_worse) - len(worse),
+            more_worse=[effect for effect in all_worse if effect not in worse],
             fatal_losses=fatal_losses,
-            other_fatal=sorted(others, key=lambda fault: (-final.rates.per_year(fault), fault)),
+            other_fatal=sorted(others, key=lambda each: (-final.rates.per_year(each[0]), each[0])),
         )
 
     def list_columns(self, plan: AdvicePlan | None) -> dict[str, DesignTrials]:
@@ -117,22 +114,6 @@ class BeforeAfter:
         if plan and plan.residual:
             columns[CHANGED] = DesignTrials(self._evaluator, plan.residual.survival, plan.settings)
         return columns
-
-    def _add_frequency(self, effect: FaultEffect, plan: AdvicePlan) -> FaultEffect:
-        """Add the rate of a loss that is nearly always fatal with the masters as designed."""
-        harm = effect.harm
-        is_certain = harm in FATAL and effect.trials.is_nearly_certain(harm)
-        if not (harm and is_certain and effect.fault.is_loss and effect.placement == INITIAL):
-            return effect
-
-        per_year = estimate_loss_rate(
-            self._evaluator,
-            plan.settings,
-            effect.fault,
-            lambda outcome: TrialSummary(outcome).is_usual(harm),
-            plan.effect.after if plan.effect else None,
-        )
-        return effect._replace(per_year=per_year)
 
     def _blame_step(self, effect: FaultEffect, plan: AdvicePlan) -> FaultEffect:
         """Add the step with which a harm appears, or without which its placement is impossible."""
@@ -176,34 +157,55 @@ def _add_new_dangers(
     return list(by_fault.values())
 
 
-def _select_worse(effects: Sequence[FaultEffect], final: DesignTrials) -> list[FaultEffect]:
-    """Return the effects of `MAX_WORSE` statements, those of faults with a rate first.
+def _add_frequency(
+    effect: FaultEffect, final: DesignTrials, plan: AdvicePlan | None
+) -> FaultEffect:
+    """Add the rate of the fault, and the share of the time in its placement."""
+    effect = effect._replace(per_year=final.rates.per_year(effect.fault))
+    if effect.placement == INITIAL or not (plan and plan.residual and plan.effect):
+        return effect
 
-    A new danger to the data gets a statement before any outage does.
-    """
+    share = measure_time_share(final.design, plan.effect.after, [effect.placement])
+    return effect._replace(time_share=share)
+
+
+def _select_worse(effects: Sequence[FaultEffect]) -> list[FaultEffect]:
+    """Return the effects of `MAX_WORSE` statements: the gravest, and the likeliest."""
 
     def rank(effect: FaultEffect) -> tuple[object, ...]:
-        return final.rates.covers(effect.fault), _rank(effect, final)
+        return effect.ranked.gravity, effect.ranked.likelihood, effect.fault.kind not in OPERATIONS
 
     groups = group_by_store(sorted(effects, key=rank, reverse=True))
-    groups = list(_omit_further_outages(groups))
-    stated = sorted(groups, key=lambda group: not group[0].endangers_data)[:MAX_WORSE]
-    return [*group for group in groups if group in stated]
+
+    # One step's outages must not hide what another step makes worse.
+    harms = {index: group[0].ranked for index, group in enumerate(groups)}
+    likeliest = max(harms, key=lambda index: harms[index].likelihood, default=None)
+
+    def identify(index: int) -> object:
+        effect = groups[index][0]
+        is_own = effect.endangers_data or not effect.step or index == likeliest
+        return index if is_own else ("step", effect.step)
+
+    return [*groups[index] for index in select_gravest(harms, MAX_WORSE, identify)]
 
 
-def _omit_further_outages(groups: Iterable[list[FaultEffect]]) -> Iterator[list[FaultEffect]]:
-    """Yield every danger to the data, but only the first outage that each step is blamed for."""
-    steps_with_outage = set()
-    for group in groups:
-        step = group[0].step
-        if group[0].endangers_data or not step:
-            yield group
-        elif step not in steps_with_outage:
-            steps_with_outage.add(step)
-            yield group
+def _is_stated(loss: FaultEffect, worse: Sequence[FaultEffect]) -> bool:
+    """Return whether a statement covers a fatal loss. One after a failover covers only its kind."""
+    return any(
+        (effect.fault, effect.harm) == (loss.fault, loss.harm)
+        and (effect.placement == INITIAL or loss.placement != INITIAL)
+        for effect in worse
+    )
 
 
-def _find_grown_harm(row: Row, final: DesignTrials) -> FaultEffect:
+def _sort_losses(losses: Sequence[FaultEffect]) -> list[FaultEffect]:
+    """Sort some fatal losses, so that the first `MAX_LOSSES` are the gravest and the likeliest."""
+    harms = {index: effect.ranked for index, effect in enumerate(losses)}
+    order = [*select_gravest(harms, MAX_LOSSES), *select_gravest(harms, len(harms))]
+    return [losses[index] for index in dict.fromkeys(order)]
+
+
+def _find_grown_harm(row: Row) -> FaultEffect:
     """Return the gravest way in which the steps make a fault worse."""
     old, new = row.cells
     assert new is not None
@@ -216,9 +218,8 @@ def _find_grown_harm(row: Row, final: DesignTrials) -> FaultEffect:
         if before:
             grown = compare_results(before, trials, WIDE).worse
             harms = [HARMS[quantity] for quantity in grown if quantity in HARMS]
-        effect = FaultEffect(trials, placement, harm=next(iter(harms), None), before=before)
-        effects.append(effect)
-    return max(effects, key=lambda effect: _rank(effect, final))
+        effects += [FaultEffect(trials, placement, harm, before=before) for harm in harms or [None]]
+    return max(effects, key=lambda effect: (effect.ranked.gravity, effect.ranked.likelihood))
 
 
 def _find_fatal_losses(final: DesignTrials) -> list[FaultEffect]:
@@ -237,38 +238,23 @@ def _find_fatal_losses(final: DesignTrials) -> list[FaultEffect]:
             for case in (usual or harmful)[:1]:
                 _, placement = case
                 effects.append(FaultEffect(cases[case], placement, harm))
-    return sorted(effects, key=lambda effect: _rank(effect, final), reverse=True)
+    return effects
 
 
-def _rank(effect: FaultEffect, final: DesignTrials) -> tuple[object, ...]:
-    """Return a sort key that is greater for graver effects."""
-    is_fatal = effect.harm in FATAL
-    share = effect.trials.share_of(effect.harm) if effect.harm else 1.0
-    return (
-        is_fatal,
-        effect.harm is not None and effect.trials.is_usual(effect.harm),
-        effect.harm is Harm.DATA_LOST,
-        effect.fault.is_loss,
-        effect.placement == INITIAL,
-        share * final.rates.per_year(effect.fault),
-        share,
-        effect.fault.kind not in OPERATIONS,
-    )
-
-
-def _list_fatal_faults(rows: Sequence[Row], design: DesignSpec) -> Iterator[Fault]:
+def _list_fatal_faults(rows: Sequence[Row], design: DesignSpec) -> Iterator[tuple[Fault, Harm]]:
+    """Yield each fault with a fatal trial in the last design, and its gravest harm."""
     for row in rows:
         fault, cell = row.faults[-1], row.cells[-1]
         if fault and cell and cell.is_fatal and not _is_only_site(fault, design):
-            yield fault
+            yield fault, min(cell.harms.intersection(FATAL), key=GRAVEST_FIRST.index)
 
 
-def _list_fatal_lines(table: OutcomeTable) -> Iterator[Fault]:
-    """Yield the faults whose cell in the last column names a fatal harm."""
+def _list_fatal_lines(table: OutcomeTable) -> Iterator[tuple[Fault, Harm]]:
+    """Yield the fatal harms that the cells of the last column name, with their faults."""
     for line in table.lines:
-        trials = line.trials[-1]
-        if trials and any(map(trials.is_notable, FATAL)):
-            yield trials.outcome.mode.fault
+        if trials := line.trials[-1]:
+            faults = {trials.outcome.mode.fault, *filter(None, line.rows[0].faults[-1:])}
+            yield from product(faults, filter(trials.is_notable, FATAL))
 
 
 def _is_only_site(fault: Fault, design: DesignSpec) -> bool:

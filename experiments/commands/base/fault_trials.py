@@ -3,15 +3,17 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import Self
+from typing import NamedTuple, Self
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.differences.variants import BASELINE
+from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.table.cases import ComparedCase, complete_case
 from sengu.experiments.assessment.table.compared import (
     complete_trials,
+    confirm_later_fatal_hosts,
     list_fatal_hosts,
+    list_placements,
     read_case,
     screen_faults,
 )
@@ -21,11 +23,11 @@ from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.cache.keys import hash_design
 from sengu.experiments.display.progress import show_phase
 from sengu.experiments.estimate.fault_trials import ComparedFault, FaultTrials
-from sengu.experiments.outcomes.clauses import hosts_of_masters
-from sengu.experiments.outcomes.failure_modes import parse_failure_mode
+from sengu.experiments.outcomes.clauses import hosts_of_masters, list_stores_by_master
+from sengu.experiments.outcomes.failure_modes import FailureMode, parse_failure_mode
 from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.outcomes import FaultCase
-from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.spec.resolved import resolved_tree
 from sengu.experiments.study.plan import Study
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable, build_table, select_rows
@@ -102,7 +104,14 @@ def compare_faults(columns: Mapping[str, DesignTrials]) -> FaultTrials:
     return complete_trials(columns)
 
 
-def find_fatal_hosts(design: DesignSpec, seed: int, workers: int) -> tuple[str, ...] | None:
+class FatalHosts(NamedTuple):
+    """The hosts whose death leaves users down as designed, and only after a failover."""
+
+    initial: tuple[str, ...]
+    later: tuple[str, ...]
+
+
+def find_fatal_hosts(design: DesignSpec, seed: int, workers: int) -> FatalHosts | None:
     """Return the hosts whose death leaves the users of a design down; None if it has a script."""
     if design.scripts:
         return None
@@ -112,7 +121,7 @@ def find_fatal_hosts(design: DesignSpec, seed: int, workers: int) -> tuple[str, 
         (trials,) = screen_faults([evaluator], only_losses=True)
         doubtful = [*list_fatal_hosts(trials), *hosts_of_masters(design)]
         trials.extend([(lose_host(host), INITIAL) for host in doubtful], many=False)
-        return tuple(list_fatal_hosts(trials))
+        return FatalHosts(tuple(list_fatal_hosts(trials)), tuple(confirm_later_fatal_hosts(trials)))
 
 
 def try_named_fault(study: Study, text: str) -> ComparedFault:
@@ -121,14 +130,17 @@ def try_named_fault(study: Study, text: str) -> ComparedFault:
         tried = {}
         faults: list[Fault | None] = []
         errors = []
-        for evaluator in dict.fromkeys(by_name.values()):
+        evaluators = list(dict.fromkeys(by_name.values()))
+        placements = list_placements(evaluators)
+        clause = " ".join(text.split()[2:])
+        for evaluator in evaluators:
             cases = []
             try:
                 mode = parse_failure_mode(evaluator.design.spec, text)
             except ValueError as error:
                 errors.append(error)
             else:
-                cases = [*map(FaultCase, evaluator.trials.replay(BASELINE, [mode]).values())]
+                cases = list(_try_everywhere(evaluator, mode, clause, placements))
 
             faults.append(mode.fault if cases else None)
             survival = Survival(evaluator.design.spec, cases=tuple(cases))
@@ -139,9 +151,28 @@ def try_named_fault(study: Study, text: str) -> ComparedFault:
         case = ComparedCase(next(filter(None, faults)), tuple(faults))
         complete_case(case, list(tried.values()))
 
-        clause = " ".join(text.split()[2:])
         columns = {name: tried[evaluator] for name, evaluator in by_name.items()}
         return read_case(case, columns, is_attended=not clause)._replace(clause=clause)
+
+
+def _try_everywhere(
+    evaluator: FixEvaluator, mode: FailureMode, clause: str, placements: Sequence[Placement]
+) -> Iterator[FaultCase]:
+    """Yield a fault in each placement that matters. A master's death also hits its successors."""
+    design = evaluator.design.spec
+    fault = mode.fault
+    stores = list_stores_by_master(design).get(fault.host, ())
+
+    for placement in placements if fault.depends_on_placement else [INITIAL]:
+        scenario = Scenario(placement=placement)
+        modes = [mode]
+        if placement.store in stores and evaluator.variants.build(scenario):
+            modes.append(
+                parse_failure_mode(design, f"{fault.move_to(placement.host).name} {clause}")
+            )
+
+        for outcome in evaluator.trials.replay(scenario, modes).values():
+            yield FaultCase(outcome, placement)
 
 
 @contextmanager

@@ -21,7 +21,7 @@ from sengu.experiments.assessment.verdict.outcome_wording import describe_placem
 from sengu.experiments.assessment.verdict.verdict import DesignVerdict
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.outcomes.clauses import build_clause, hosts_of_masters
-from sengu.experiments.outcomes.comparison import is_worse
+from sengu.experiments.outcomes.comparison import compare_results
 from sengu.experiments.outcomes.failure_modes import (
     REPAIRED_NS,
     FailureMode,
@@ -284,7 +284,7 @@ def parse_placement(fields: Json) -> Placement:
 
 def _make_finding_key(finding: Finding) -> str:
     """Return the key by which the page identifies a finding."""
-    return "/".join((finding.when, finding.harm, finding.frequency))
+    return "/".join((finding.when, finding.harm, f"{finding.per_year:.2g}"))
 
 
 def serialise_finding(finding: Finding, *, is_rated: bool = False) -> Json:
@@ -307,8 +307,5 @@ def _judge_change(current: FaultOutcome | None, before: FaultOutcome | None) -> 
     if before is None:
         return "worse" if new.harms else ""
 
-    old = TrialSummary(before)
-    is_better = is_worse(new, old)
-    if is_worse(old, new):
-        return "trade-off" if is_better else "worse"
-    return "better" if is_better else ""
+    verdict = compare_results(TrialSummary(before), new).verdict
+    return "" if verdict == "alike" else verdict

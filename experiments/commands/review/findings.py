@@ -24,7 +24,7 @@ def list_facts(finding: Finding) -> list[tuple[str, str]]:
     if annual is None:
         return [("Example", lowercase_first(finding.heading)), *details]
 
-    facts = [("Main fault", f"{annual.faults}, {annual.frequency}.")]
+    facts = [("Main fault", f"{annual.faults}: {annual.cost}.")]
     _, *other_shares = list_headline_shares(finding.shares)
     if other_shares and not finding.loses_all_data:  # Then the summary names the lost writes.
         facts.insert(0, ("It also causes", f"{join_words(other_shares)}."))

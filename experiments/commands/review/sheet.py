@@ -87,7 +87,7 @@ def _summarise_price(review: Review) -> str:
     price = f"The plan needs {(', and ' if purchases else ', but ').join(needs)}"
 
     outlook = review.outlook
-    worse_count = len(outlook.worse) + outlook.more_worse if outlook else 0
+    worse_count = len(outlook.worse) + len(outlook.more_worse) if outlook else 0
     if worse_count:
         price += f"; it makes {pluralise(worse_count, 'fault')} worse"
     return f"{price}. {_describe_free_plan(plan)}" if purchases else f"{price}."
@@ -133,7 +133,7 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
     plan = review.changes
     worse, *remaining = list_outlook(review.outlook, plan, coverage=())
     if plan.steps:
-        for text in worse.values or ["Nothing in the simulations. Load is not simulated."]:
+        for text in worse.values or ["Nothing large in the simulations. Load is not simulated."]:
             yield worse.label, text
 
     for label, texts in remaining:

@@ -72,5 +72,5 @@ def list_notes(review: Review) -> Iterator[str]:
 
 def _list_unrated_split_brains(review: Review) -> Iterator[int]:
     for number, finding in enumerate(review.findings, start=1):
-        if finding.harm == "split brain" and not finding.frequency:
+        if finding.harm == "split brain" and not finding.per_year:
             yield number

@@ -10,7 +10,7 @@ from sengu.experiments.api.arguments import ArgumentError, attribute_errors_to
 from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, caption_design
 from sengu.experiments.commands.base.current_values import find_current
-from sengu.experiments.commands.base.fault_trials import find_fatal_hosts
+from sengu.experiments.commands.base.fault_trials import FatalHosts, find_fatal_hosts
 from sengu.experiments.commands.base.planning import (
     StudyRequest,
     build_swept_study,
@@ -109,13 +109,15 @@ def run_sweep(
     designs_differ = any(point.design != first_point.design for point in study.points)
     omitted, _ = split_overrides([f"{path}=" for path in paths if path not in current_by_path])
     omits_today = designs_differ and bool(omitted)
+    fatal_today = _try_today(design, request, execution) if omits_today else None
     context = StudyContext(
         long_split_brain_s=request.long_split_brain_s,
         current=current_by_name,
         metrics=tuple(requested.word for requested in metrics),
         needs_outages=designs_differ or FAILOVER_OUTAGE in metrics,
         needs_loads=study.estimator == "annual" and _needs_loads(study, metrics),
-        fatal_today=_try_today(design, request, execution) if omits_today else None,
+        fatal_today=fatal_today.initial if fatal_today else None,
+        later_fatal_today=fatal_today.later if fatal_today else None,
         base=design.name,
         paths=tuple(paths),
         caption=caption_design(design, request.settings),
@@ -128,7 +130,7 @@ def run_sweep(
     return Sweep(result, notes, slo, site_losses, profile_notes=profile_notes)
 
 
-def _try_today(design: Design, request: StudyRequest, execution: Execution) -> Sequence[str] | None:
+def _try_today(design: Design, request: StudyRequest, execution: Execution) -> FatalHosts | None:
     """Return the hosts whose death is fatal without the swept values; None if that is unknown."""
     settings, _ = split_overrides(request.settings)
     try:

@@ -37,7 +37,8 @@ class ComparedOption:
         is_current: whether it is the first design, or has the values of the unchanged one.
         is_hypothetical: whether it differs from the others in a value that no real program offers.
         fatal_hosts: the hosts after whose death users stay down.
-        leaves_users_down: whether another option survives one of those deaths.
+        later_fatal_hosts: those after whose death they do so only after a failover.
+        leaves_users_down: whether another option survives one of the first deaths.
     """
 
     summary: DesignSummary
@@ -45,6 +46,7 @@ class ComparedOption:
     is_current: bool = False
     is_hypothetical: bool = False
     fatal_hosts: Sequence[str] = ()
+    later_fatal_hosts: Sequence[str] = ()
     leaves_users_down: bool = False
 
     @property

@@ -31,6 +31,7 @@ def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Co
     """Return the designs, or the swept values, under one condition."""
     reference = points.find_reference(group)
     unreal = [points.hypothetical.get(summary.design, {}) for summary in group]
+    later_fatal_hosts = points.outages.later_fatal_hosts if points.outages else {}
 
     options = []
     for summary, settings in zip(group, unreal, strict=True):
@@ -51,6 +52,7 @@ def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Co
             is_current=is_current,
             is_hypothetical=is_hypothetical,
             fatal_hosts=points.outages.list_fatal_hosts(name) if points.outages else (),
+            later_fatal_hosts=later_fatal_hosts.get(name, ()),
             leaves_users_down=points.leaves_users_down(name),
         )
         options.append(option)

@@ -9,6 +9,7 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.outcomes.comparison import WIDE, Quantity, compare_results
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.gravity import RankedHarm
 from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.margins import judge_trials
@@ -28,7 +29,8 @@ class FaultEffect(NamedTuple):
 
     Attributes:
         harm: None for a longer wait, or more lost writes.
-        per_year: how often a loss does this harm; 0 if that is not known.
+        per_year: the rate of the fault, whatever its outcome; 0 without one.
+        time_share: the share of the time in a placement after a failover; 0 if that is not known.
         before: for a fault that gets worse, its trials without the steps, if it is possible there.
         step: the number of the step that makes it worse; 0 if that is not known.
     """
@@ -39,11 +41,23 @@ class FaultEffect(NamedTuple):
     per_year: float = 0.0
     before: TrialSummary | None = None
     step: int = 0
+    time_share: float = 0.0
 
     @property
     def fault(self) -> Fault:
         """The fault, as the final design names it."""
         return self.trials.outcome.mode.fault
+
+    @property
+    def ranked(self) -> RankedHarm:
+        """Its gravity and its likelihood."""
+        return RankedHarm(
+            harm=self.harm,
+            result=self.trials,
+            placements=(self.placement,),
+            per_year=self.per_year,
+            loses_writes=self.harm is None and self.loses_more_writes,
+        )
 
     @property
     def loses_more_writes(self) -> bool:
@@ -73,18 +87,18 @@ class Outlook(NamedTuple):
     """The summary of the outcome table, and the single faults that the final ``design`` suffers.
 
     Attributes:
-        worse: the stated faults that the steps make worse; ``more_worse`` counts the others.
+        worse: the stated faults that the steps make worse; ``more_worse`` has the others.
         fatal_losses: the losses of hosts and sites that are fatal, unless ``worse`` says so.
-        other_fatal: the further faults with a fatal trial, which nothing else names; the most
-            frequent first.
+        other_fatal: the further faults with a fatal trial, which nothing else names, each with its
+            gravest harm; the most frequent first.
     """
 
     table: OutcomeTable
     design: DesignSpec
     worse: Sequence[FaultEffect] = ()
-    more_worse: int = 0
+    more_worse: Sequence[FaultEffect] = ()
     fatal_losses: Sequence[FaultEffect] = ()
-    other_fatal: Sequence[Fault] = ()
+    other_fatal: Sequence[tuple[Fault, Harm]] = ()
 
 
 def format_with_years(table: OutcomeTable, years: Sequence[YearlyTotal]) -> Table:

@@ -1,6 +1,8 @@
 """The statements below the table of ``sengu FILE``: what gets worse, and what remains."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from sengu.experiments.assessment.incidents.annual_share import format_share
 from sengu.experiments.assessment.verdict.outcome_wording import (
@@ -28,10 +30,17 @@ from sengu.experiments.text.advice.before_after import (
 )
 from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.experiments.text.advice.remaining import describe_missing_failover
+from sengu.experiments.text.outcomes.frequency import describe_time_share
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names
 lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.assessment.findings.harm_coverage import HarmCoverage
+
+_DANGERS: Final = {
+    Harm.DATA_LOST: "All data can be lost",
+    Harm.TWO_MASTERS: "There can be two masters",
+}
+"""The harms that no count may hide, each with its claim."""
 
 
 def format_outlook(
@@ -69,9 +78,9 @@ def _describe_worse(outlook: Outlook, plan: AdvicePlan) -> Iterator[str]:
         event = _describe_event(group, outlook.design)
         harm = _describe_harm(effect, names_store=len(group) == 1)
         cause = f"After step {effect.step}" if effect.step else "With the changes"
-        yield f"{cause}, {harm} when {event}{_rate(effect)}."
+        yield f"{cause}, {harm} when {event}."
     if outlook.more_worse:
-        yield f"The steps make {pluralise(outlook.more_worse, 'more fault')} worse."
+        yield _count_worse(outlook.more_worse)
 
     if plan.effect and plan.effect.cost:
         yield f"In an average year, {plan.effect.cost}."
@@ -85,27 +94,43 @@ def _describe_worse(outlook: Outlook, plan: AdvicePlan) -> Iterator[str]:
             yield f"The steps add an error: {remaining.error.text}."
 
 
+def _count_worse(effects: Sequence[FaultEffect]) -> str:
+    """Count the faults that get worse without a statement, and those that endanger the data."""
+    counts = Counter(effect.harm for effect in effects)
+    dangers = [f"{counts[harm]} with {harm.value}" for harm in _DANGERS if counts[harm]]
+    suffix = f" ({join_words(dangers)})" if dangers else ""
+    return f"The steps make {pluralise(len(effects), 'more fault')} worse{suffix}."
+
+
 def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[str], list[str]]:
     """Return the statements on fatal losses, and any on the other fatal faults.
 
-    Beside both a loss and errors, the screen has no room to name another fault.
+    Beside both a loss and errors, the screen only counts further outages.
     """
     groups = _group_losses(outlook.fatal_losses, outlook.design)[:MAX_LOSSES]
     losses = []
     for group in groups:
         event = _describe_event(group, outlook.design)
-        rate = _rate(group[0]) if len(group) == 1 else ""
-        losses.append(f"When {event}, {_describe_harm(group[0])}{rate}.")
+        losses.append(f"When {event}, {_describe_harm(group[0])}.")
 
-    named = {effect.fault for group in groups for effect in group}
-    other_losses = [effect.fault for effect in outlook.fatal_losses if effect.fault not in named]
-    others = list(dict.fromkeys((*other_losses, *outlook.other_fatal)))
-    if not others:
-        return losses, []
-    if losses and has_errors:
-        return losses, [f"Recovery can fail in {pluralise(len(others), 'other case')}."]
-    claim = "Recovery can also fail" if losses else "Recovery can fail"
-    return losses, [f"{claim} when {_name_other_faults(others, outlook.design)}."]
+    named = {(effect.fault, effect.harm) for group in groups for effect in group}
+    unnamed = [(effect.fault, effect.harm) for effect in outlook.fatal_losses]
+    unnamed = [
+        each for each in dict.fromkeys([*unnamed, *outlook.other_fatal]) if each not in named
+    ]
+
+    sentences = []
+    for danger, claim in _DANGERS.items():
+        if faults := [fault for fault, harm in unnamed if harm is danger]:
+            sentences.append(f"{claim} when {_name_other_faults(faults, outlook.design)}.")
+
+    outages = [fault for fault, harm in unnamed if harm is Harm.DOWN]
+    if outages and (sentences or (losses and has_errors)):
+        sentences.append(f"Recovery can fail in {pluralise(len(outages), 'other case')}.")
+    elif outages:
+        claim = "Recovery can also fail" if losses else "Recovery can fail"
+        sentences.append(f"{claim} when {_name_other_faults(outages, outlook.design)}.")
+    return losses, sentences
 
 
 def _name_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
@@ -150,11 +175,17 @@ def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
     placement = first.placement
     targets = join_words(compress_names([fault.target for fault in faults]), "or")
 
+    rate = ""
+    time_share = ""
+    if len(effects) == 1 and first.per_year and first.fault.is_loss:
+        rate = f" ({format_rate(first.per_year)})"
+        time_share = f" ({describe_time_share(first.time_share)})" if first.time_share else ""
+
     if _begins_on_return(first):
-        event = f"{targets} returns from an outage"
         if hits_moved_master(first.fault, placement):
-            return f"{event} that hit it as master"
-        return f"{event} that began {placement.premise}" if placement.moves else event
+            return f"{targets} returns from an outage that hit it as master"
+        event = f"{targets} returns from an outage{rate}"
+        return f"{event} that began {placement.premise}{time_share}" if placement.moves else event
 
     if first.fault.sort == "store":
         stores = sorted(build_clause(fault, design).target for fault in faults)
@@ -165,7 +196,11 @@ def _describe_event(effects: Sequence[FaultEffect], design: DesignSpec) -> str:
         event = f"{targets} is lost"
     else:
         event = label_faults(faults, design)
-    return event + describe_placement(faults, placement, design)
+
+    suffix = describe_placement(faults, placement, design)
+    if hits_moved_master(first.fault, placement):
+        return event + suffix  # The rate is that of any death of the host.
+    return event + rate + suffix + time_share
 
 
 def _begins_on_return(effect: FaultEffect) -> bool:
@@ -210,7 +245,3 @@ def _describe_growth(effect: FaultEffect) -> str:
 
     instead = f" instead of {format_wait(before.wait_s)}" if round(before.wait_s) else ""
     return f"{name_users(trials.waiting_share)} wait {format_wait(trials.wait_s)}{instead}"
-
-
-def _rate(effect: FaultEffect) -> str:
-    return f" ({format_rate(effect.per_year)})" if effect.per_year else ""

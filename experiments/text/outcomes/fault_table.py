@@ -12,7 +12,6 @@ lazy from rich.table import Table
 
 from sengu.experiments.assessment.differences.changes import FaultChange
 from sengu.experiments.assessment.findings.harm_rules import harms_of
-from sengu.experiments.assessment.table.cells import OutcomeCell
 from sengu.experiments.assessment.verdict.outcome_wording import (
     NOT_APPLICABLE,
     describe_placement,
@@ -26,7 +25,7 @@ from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.outcomes.trial_summary import TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise_placements
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
@@ -81,7 +80,7 @@ def select_harmful(outcomes: Outcomes) -> list[FaultCase]:
     harmful = []
     for case in outcomes.cases:
         trials = by_fault[case.outcome.fault]
-        is_stated = INITIAL not in trials or case.placement in OutcomeCell.of(trials).stated
+        is_stated = INITIAL not in trials or case.placement in summarise_placements(trials).stated
         if is_stated and not case.outcome.harmless:
             harmful.append(case)
     return harmful

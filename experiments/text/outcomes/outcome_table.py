@@ -26,12 +26,14 @@ from sengu.experiments.outcomes.comparison import (
     WIDE,
     Margins,
     Quantity,
+    Verdict,
     are_alike,
     compare_results,
     is_worse,
 )
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.outcomes.placements import Placement, host_signature
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.formatting import format_seconds
@@ -47,6 +49,9 @@ CHANGED: Final = "with the changes"
 
 MAX_ROWS: Final = 12
 """Heuristic: further faults are only counted."""
+
+_DANGERS: Final = (Harm.DATA_LOST, Harm.TWO_MASTERS)
+"""The harms that no count may hide."""
 
 _SAFELY_BRIEF_S: Final = 0.75 * LONG_S
 """Heuristic: trials that all stay below this are called brief, since others may be longer."""
@@ -86,12 +91,17 @@ class _Entry(NamedTuple):
         first, cell = self.row.cells[0], self.row.cells[column]
         return cell is not None and self.placement in cell.list_worse_placements(first, margins)
 
+    def judge(self, column: int) -> Verdict:
+        """Return the verdict on a design that `is_worse`, which may be a trade-off."""
+        before, after = self.trials[0], self.trials[column]
+        return compare_results(before, after).verdict if before and after else "worse"
+
     @property
     def is_judged_by_wait(self) -> bool:
         """Whether the length of the outage decides the mark of any design."""
         before, *others = self.trials
         differences = [compare_results(before, each) for each in others if before and each]
-        return any(each.mark == "worse" and each.deciding is Quantity.WAIT for each in differences)
+        return any(each.is_worse and each.deciding is Quantity.WAIT for each in differences)
 
 
 class OutcomeTable(NamedTuple):
@@ -293,8 +303,8 @@ def _describe_cells(group: Sequence[_Entry], designs: Sequence[TriedFaults]) -> 
 
         names_store = _leaves_store_open(trials.outcome.mode.fault, designs[column].design)
         text = describe_trials(trials, names_store=names_store, shows_wait=shows_wait)
-        is_marked = any(entry.is_worse(column) for entry in group)
-        texts.append(f"worse: {text}" if is_marked else text)
+        verdicts = {entry.judge(column) for entry in group if entry.is_worse(column)}
+        texts.append(f"{max(verdicts)}: {text}" if verdicts else text)
     return tuple(texts)
 
 
@@ -383,7 +393,11 @@ def _count_omitted(omitted: Sequence[Row], columns: int) -> Iterator[Line]:
         worse = [row for row in omitted if column and row.is_worse(column)]
         fatal_and_worse = sum(row in fatal for row in worse)
 
-        suffix = f" ({fatal_and_worse} worse)" if fatal_and_worse else ""
+        cells = [cell for row in fatal if (cell := row.cells[column])]
+        counts = {f"with {h.value}": sum(h in cell.harms for cell in cells) for h in _DANGERS}
+        counts["worse"] = fatal_and_worse
+        parts = [f"{count} {words}" for words, count in counts.items() if count]
+        suffix = f" ({', '.join(parts)})" if parts else ""
         fatal_texts.append(f"{len(fatal)}{suffix}")
         worse_counts.append(len(worse) - fatal_and_worse)
 

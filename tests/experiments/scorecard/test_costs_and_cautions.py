@@ -8,7 +8,7 @@ import sengu
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.fault_trials import ComparedFault, LossVerdicts
+from sengu.experiments.estimate.fault_trials import LossVerdicts
 from sengu.experiments.outcomes.fault import lose_host
 from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_FALSE, FAILOVERS_TRUE, WRITES_LOST
@@ -19,6 +19,7 @@ from tests.experiments.estimate.annual.small_cases import ALONE, fault, profile
 from tests.support.figure_texts import read_texts, read_title
 from tests.support.given_sweeps import (
     compare_points,
+    given_fault,
     given_sweep,
     read_row,
     scorecard_of,
@@ -78,7 +79,7 @@ def test_more_hardware_is_a_cost_that_decides_nothing(settings, cost):
 def test_only_a_harm_of_today_is_still_fatal(fatal_in, label):
     """A loss that the chosen design makes fatal would pass for an old weakness."""
     down = FaultResult(shares=frozendict({Harm.DOWN: 1.0}))
-    fatal = [ComparedFault(lose_host("c"), {name: down}) for name in fatal_in]
+    fatal = [given_fault(lose_host("c"), {name: down}) for name in fatal_in]
     scorecard = scorecard_of(build([20, 5], {"a": {}, "b": MORE_HOSTS}, fatal=fatal))
     assert scorecard.notes[-1].startswith(f"{label}: host c dies")
 

@@ -9,7 +9,6 @@ import sengu
 from sengu.experiments.estimate.analysis.sweep.labels import label_name, label_values
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.decisions.lead import loses_failover
-from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.outcomes.fault import lose_host
 from sengu.experiments.outcomes.fault_result import FATAL, FaultResult, Harm
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
@@ -17,6 +16,7 @@ from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.text.parameter_names import name_in_words
 from tests.support.given_sweeps import (
     compare_points,
+    given_fault,
     given_sweep,
     read_row,
     scorecard_of,
@@ -151,7 +151,7 @@ def build_intervals(*waits_s, downtime_min=(14, 14, 14)):
     }
     options = {"settings": ["interval"], "current": {"interval": "30s"}}
     rows = {name: (mean, *TODAY[1:]) for name, mean in zip(names, downtime_min, strict=True)}
-    return build(rows, compared=[ComparedFault(lose_host("a"), results)], **options)
+    return build(rows, compared=[given_fault(lose_host("a"), results)], **options)
 
 
 def test_a_tie_names_the_value_that_shortens_an_incident_most():
@@ -341,7 +341,7 @@ def test_a_late_failover_is_not_called_absent(harms, cost):
         "quorum=3": FaultResult(shares=dict.fromkeys(harms, 1.0)),
     }
     options = {"settings": ["quorum"], "current": {"quorum": "2"}}
-    options["compared"] = [ComparedFault(lose_host("a"), results)]
+    options["compared"] = [given_fault(lose_host("a"), results)]
     sweep = build({"quorum=2": TODAY, "quorum=3": TODAY}, **options)
     assert scorecard_of(sweep, WORDS).headline == f"Keep the quorum at 2: 3 {cost}"
 
@@ -356,3 +356,25 @@ def test_a_plan_names_its_gain_against_split_brains(risk, ending):
     builder = replace(compare_points(sweep), proposal="Make 5 changes")
     expected = f"Make 5 changes: downtime falls from 14 to 2 min a year{ending}"
     assert builder.scorecard.headline == expected
+
+
+@pytest.mark.parametrize(
+    ("later", "headline"),
+    [
+        ({}, "Change the quorum to 3: downtime falls from 20 to 5 min a year"),
+        (
+            {"quorum=3": ["b"]},
+            "Keep the quorum at 2 for the second failover; "
+            "3 would cut downtime from 20 to 5 min a year",
+        ),
+        (
+            {"quorum=2": ["b"], "quorum=3": ["b"]},
+            "Change the quorum to 3: downtime falls from 20 to 5 min a year",
+        ),
+    ],
+)
+def test_a_value_that_loses_the_second_failover_is_not_chosen(later, headline):
+    """A design would be chosen that survives only while the master is where the file puts it."""
+    options = {"settings": ["quorum"], "current": {"quorum": "2"}, "later_fatal_hosts": later}
+    sweep = given_sweep(["quorum=2", "quorum=3"], {DOWNTIME: [20, 5]}, **options)
+    assert scorecard_of(sweep, WORDS).headline == headline

@@ -1,15 +1,30 @@
-"""The cell of a fault has its usual outcome, and at most one remark."""
+"""The cell of a fault has its usual outcome, and the gravest other one."""
 
+import json
 from dataclasses import replace
 
 import pytest
 
+import sengu
 from sengu.experiments.estimate.fault_trials import ComparedFault
-from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault import Fault, lose_host, lose_site
+from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.metrics import DOWNTIME
-from tests.support.given_sweeps import given_sweep, scorecard_of
-from tests.support.made_up_trials import DOWN, HALF_DOWN, NONE, QUICK, SLOW, SPLIT, outage
+from sengu.experiments.scorecard.table import _write_cell
+from sengu.experiments.study.plan import StudyPoint
+from tests.support.given_sweeps import compare_points, given_fault, given_sweep, scorecard_of
+from tests.support.made_up_trials import (
+    DOWN,
+    HALF_DOWN,
+    MOVED,
+    NONE,
+    QUICK,
+    SLOW,
+    SPLIT,
+    TWO,
+    outage,
+)
 from tests.support.single_faults import make_outcome
 
 
@@ -19,7 +34,7 @@ def read_cells(*columns, fault="down a", **fields):
         f"d{number}": replace(TrialSummary(make_outcome(fault, *trials)).detach(), **fields)
         for number, trials in enumerate(columns)
     }
-    row = ComparedFault(lose_host("a"), results)
+    row = given_fault(lose_host("a"), results)
     points = given_sweep(list(results), {DOWNTIME: [9] * len(results)}, compared=[row])
     return scorecard_of(points).grid.rows[0].cells
 
@@ -28,12 +43,20 @@ def read_cells(*columns, fault="down a", **fields):
     ("trials", "text", "remarks"),
     [
         ([*map(outage, (20, 22, 40))], "22 s", []),
-        ([*map(outage, (35, 36, 36, 37, 290, 310))], "36 s", ["5 min in 1 of 3"]),
-        ([*map(outage, (35, 37, 290, 310))], "300 s", ["36 s in 1 of 2"]),
-        ([QUICK] * 27 + [DOWN] * 3, "20 s", []),
+        ([*map(outage, (35, 36, 36, 37, 290, 310))], "36 s", ["300 s in 2 of 6"]),
+        ([*map(outage, (35, 37, 290, 310))], "300 s", ["36 s in 2 of 4"]),
+        ([QUICK] * 27 + [DOWN] * 3, "20 s", ["down in 10 %"]),
         ([QUICK] * 98 + [DOWN] * 2, "20 s", []),
-        ([QUICK] * 80 + [SLOW] * 10 + [DOWN] * 10, "20 s", ["down in 1 of 10"]),
-        ([SPLIT] * 69 + [QUICK] * 31, "20 s", ["then two masters in 2 of 3"]),
+        ([QUICK] * 80 + [SLOW] * 10 + [DOWN] * 10, "20 s", ["down in 10 %"]),
+        ([SPLIT] * 69 + [QUICK] * 31, "20 s", ["then two masters in 69 %"]),
+        (
+            [
+                replace(SPLIT, total_downtime_s=s, splits_after_repair=True)
+                for s in [114] * 11 + [960] * 9
+            ],
+            "114 s",
+            ["two masters after the repair", "16 min in 45 %"],
+        ),
         ([HALF_DOWN] * 3 + [QUICK], "half down", ["until the repair, in 3 of 4"]),
     ],
 )
@@ -52,7 +75,7 @@ def test_an_outage_that_an_operator_would_end_says_so():
 def test_an_outage_that_begins_with_the_repair_is_named_last():
     """The second master would seem to appear only after the repair."""
     (cell,) = read_cells([replace(DOWN, one_master="after repair")], is_down_after_repair=True)
-    assert (cell.text, cell.remarks) == ("two masters, down", ["after the repair"])
+    assert (cell.text, cell.remarks) == ("two masters", ["down after the repair"])
 
 
 def test_a_fault_without_an_outage_needs_no_further_trials():
@@ -67,3 +90,78 @@ def test_a_marked_cell_shows_the_quantity_that_was_judged():
     before, after = read_cells(*columns, fault="isolate a")
     assert (before.text, after.text, after.mark) == ("two masters", "two masters", "worse")
     assert before.remarks[0].endswith("outage: 34 s") and after.remarks[0].endswith("outage: 44 s")
+
+
+HARMLESS = FaultResult(trials=8)
+STAYS_DOWN = FaultResult(trials=8, shares=frozendict({Harm.DOWN: 1.0}))
+HALF = replace(STAYS_DOWN, down_share=0.5)
+SPLITS = FaultResult(trials=8, shares=frozendict({Harm.TWO_MASTERS: 1.0}))
+
+
+@pytest.mark.parametrize(
+    ("today", "changed", "cells"),
+    [
+        (
+            (HARMLESS, STAYS_DOWN),
+            (HARMLESS, HARMLESS),
+            ["no outage; down if b is master", "better: no outage"],
+        ),
+        (
+            (STAYS_DOWN, HARMLESS),
+            (STAYS_DOWN, STAYS_DOWN),
+            ["down until the repair; no outage if b is master", "worse: down until the repair"],
+        ),
+        (
+            (SPLITS, HARMLESS),
+            (HARMLESS, SPLITS),
+            [
+                "two masters until the repair; no outage if b is master",
+                "trade-off: no outage; two masters if b is master",
+            ],
+        ),
+    ],
+)
+def test_a_cell_and_its_mark_cover_every_placement(today, changed, cells):
+    """A slide would show only the placement in which a design is safe."""
+    columns = {"today": today, "changed": changed}
+    row = given_fault(
+        lose_site("west"),
+        {name: initial for name, (initial, _) in columns.items()},
+        {name: {MOVED: moved} for name, (_, moved) in columns.items()},
+    )
+    reopened = ComparedFault.from_json(json.loads(json.dumps(row.to_json())))
+
+    for each in (row, reopened):
+        scorecard = scorecard_of(given_sweep(list(columns), {DOWNTIME: [9, 9]}, compared=[each]))
+        written = [_write_cell(cell, has_bounds=False) for cell in scorecard.grid.rows[0].cells]
+        assert written == cells
+        assert scorecard.json()["rows"][0]["cells"][1]["mark"] in ("better", "worse")
+
+
+def read_fatal(results, shown=()):
+    """Return the line on the lasting harms of a design, given the results of some faults."""
+    design = sengu.design(TWO).spec
+    point = StudyPoint("d", design, "p", sengu.profile("two-regions").spec)
+    fatal = [given_fault(fault, {"d": result}) for fault, result in results.items()]
+    points = given_sweep(["d"], {DOWNTIME: [9]}, inputs={"d": point}, fatal=fatal)
+    return replace(compare_points(points), rows=[*shown, DOWNTIME]).scorecard.notes[-1]
+
+
+def test_still_fatal_has_the_gravest_harm_and_the_likeliest():
+    """Two outages would hide a split brain, or two rare split brains the outage of every year."""
+    cut = Fault("cut", "pair", ("east", "west"))
+    results = {lose_site("east"): SPLITS, lose_site("west"): SPLITS, cut: HALF}
+    results[lose_host("c")] = STAYS_DOWN
+    assert read_fatal(results) == (
+        "Still fatal: site east is lost (once in 100 years, two masters); "
+        "link east-west is cut (once in 4 years, half down)"
+    )
+
+
+def test_a_brief_fault_does_not_hide_the_lasting_one():
+    """A row for a cut of 20 s would make the design's main danger look harmless."""
+    cut = Fault("cut", "pair", ("east", "west"))
+    brief = given_fault(cut, {"d": HARMLESS}, clause="for 20s")
+    assert "link east-west is cut (once in 4 years, two masters)" in read_fatal(
+        {cut: SPLITS}, [brief]
+    )

@@ -1,6 +1,7 @@
 """Seeded variants of a small design: what a scorecard shows agrees with every other way in."""
 
 import random
+from collections import defaultdict
 
 import pytest
 
@@ -10,7 +11,6 @@ from sengu.experiments.assessment.table.trials import DesignTrials
 from sengu.experiments.assessment.verdict.survival import Survival
 from sengu.experiments.commands.base.fault_trials import tabulate_outcomes
 from sengu.experiments.commands.board.table import _judge_change
-from sengu.experiments.outcomes.placements import INITIAL
 from tests.support.injected_cells import check_incidents
 from tests.support.parameters import seeds_by_tier
 
@@ -101,11 +101,9 @@ def test_every_way_in_gives_the_same_mark(case):
 
     options = {"seed": seed, "workers": 1, "max_down": "1h"}
     gate = sengu.faults(designs[after], against=designs[before], **options)
-    changes = {
-        change.fault: change
-        for change in (*gate.worse, *gate.better)
-        if change.placement == INITIAL
-    }
+    verdicts = defaultdict(set)
+    for change in (*gate.worse, *gate.better):
+        verdicts[change.fault].add(change.verdict)
 
     tried = {}
     for name, faults in ((before, gate.before), (after, gate.now)):
@@ -115,8 +113,13 @@ def test_every_way_in_gives_the_same_mark(case):
 
     cells = sweep.scorecard.frame.query("placement == 'as designed' and design == @after")
     for cell in cells.itertuples():
-        old, new = (each.initial.outcome for each in rows[cell.fault].cells)
-        board = _judge_change(new, old)
-        assert board.replace("trade-off", "worse") == cell.mark
-        if cell.mark:
-            assert changes[cell.fault].difference.mark == cell.mark
+        old, new = rows[cell.fault].cells
+        board = {
+            _judge_change(new.trials[key].outcome, old.trials[key].outcome)
+            for key in new.trials.keys() & old.trials.keys()
+        }
+        if cell.mark == "worse":
+            assert board & {"worse", "trade-off"} and verdicts[cell.fault] & {"worse", "trade-off"}
+        elif cell.mark == "better":
+            assert "better" in board and verdicts[cell.fault] & {"better", "trade-off"}
+        assert new.compare_overall(old).mark == cell.mark

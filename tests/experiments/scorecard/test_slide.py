@@ -2,7 +2,6 @@
 
 import pytest
 
-from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.figures.picture import new_figure
 from sengu.experiments.figures.scorecard import plot_scorecard
 from sengu.experiments.figures.size import SIZES
@@ -10,7 +9,7 @@ from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST
 from tests.support.figure_texts import require_slide
-from tests.support.given_sweeps import given_sweep, scorecard_of
+from tests.support.given_sweeps import given_fault, given_sweep, scorecard_of
 
 OUTCOMES = [
     FaultResult(trials=30, wait_s=36.0, other_wait_s=300.0, other_wait_share=0.4),
@@ -29,7 +28,7 @@ def build(names):
     }
     incidents = {name: OUTCOMES[index % len(OUTCOMES)] for index, name in enumerate(names)}
     faults = [lose_host("orders-db-01"), Fault("cut", "pair", ("amsterdam", "frankfurt"))]
-    rows = [ComparedFault(fault, incidents) for fault in faults]
+    rows = [given_fault(fault, incidents) for fault in faults]
     return scorecard_of(given_sweep(names, means, compared=rows))
 
 

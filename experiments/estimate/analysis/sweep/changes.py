@@ -101,7 +101,7 @@ class SweptPoints:
         inputs: each point's design and profile, by its name; empty if they cannot be read.
         stores: the data stores whose settings are swept.
         losses: what the loss of each host and site does to each design, if that was tried.
-        compared, fatal, fatal_today: as in `StudyContext`.
+        compared, fatal, fatal_today, later_fatal_today: as in `StudyContext`.
         profiles: the profiles of a comparison, by name.
     """
 
@@ -116,6 +116,7 @@ class SweptPoints:
     compared: _Faults = ()
     fatal: _Faults = ()
     fatal_today: Sequence[str] | None = None
+    later_fatal_today: Sequence[str] | None = None
     profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
@@ -135,6 +136,7 @@ class SweptPoints:
             compared=result.context.compared,
             fatal=result.context.fatal,
             fatal_today=result.context.fatal_today,
+            later_fatal_today=result.context.later_fatal_today,
             profiles={point.profile_name: point.profile for point in result.points},
         )
 
@@ -278,19 +280,36 @@ class SweptPoints:
         hosts = {*each.design.hosts for each in owners} or {*each for each in fatal.values()}
         losing = [design for design in designs if loses_failover(fatal[design], accepted, hosts)]
         master = {self.outages.host}.difference(accepted)
-        return [
+        unsafe = {
             design
             for design in losing
             if len(fatal[design]) > len(accepted) or not master.isdisjoint(fatal[design])
-        ]
+        }
+
+        # The second failover counts like the first.
+        counts = {design: self.outages.count_fatal_hosts(design) for design in designs}
+        limit = self.outages.count_fatal_hosts(today) if today else self._count_fatal_today()
+        if limit is None:
+            limit = min(counts.values())
+        later = self.outages.later_fatal_hosts
+        unsafe.update(each for each in designs if later.get(each) and counts[each] > limit)
+        return [design for design in designs if design in unsafe]
+
+    def _count_fatal_today(self) -> int | None:
+        """Return the fatal hosts of an unchanged design that is not swept, in any placement."""
+        if self.fatal_today is None:
+            return None
+        return len(self.fatal_today) + len(self.later_fatal_today or ())
 
     @property
     def all_lose_a_failover(self) -> bool:
         """Whether today's design is not swept, and survives more deaths than each point."""
         if self.outages is None or self.fatal_today is None:
             return False
-        counts = [len(self.outages.list_fatal_hosts(each.design)) for each in self.summaries]
-        return min(counts) > len(self.fatal_today)
+        designs = [each.design for each in self.summaries]
+        first = min(len(self.outages.list_fatal_hosts(design)) for design in designs)
+        in_all = min(map(self.outages.count_fatal_hosts, designs))
+        return first > len(self.fatal_today) or in_all > (self._count_fatal_today() or 0)
 
     def list_lines(self, name: str) -> list[list[DesignSummary]]:
         """Return the finished points of each line of a parameter, the reference's line first."""

@@ -106,40 +106,47 @@ def test_a_quantity_changes_only_by_a_notable_difference(before, now, worse):
 
 
 @pytest.mark.parametrize(
-    ("before", "now", "mark", "deciding"),
+    ("before", "now", "verdict", "deciding"),
     [
         (outage(32), outage(42), "worse", Quantity.WAIT),
         (split(300, REPAIR), outage(54), "better", Quantity.TWO_MASTERS),
-        (split(300, REPAIR), outage(300, REPAIR), "worse", Quantity.DOWN),
+        (split(300, REPAIR), outage(300, REPAIR), "trade-off", Quantity.DOWN),
         (outage(5, lost=3000), outage(25), "better", Quantity.LOST_WRITES),
-        (outage(5, lost=3000), outage(90), "worse", Quantity.WAIT),
+        (outage(5, lost=3000), outage(90), "trade-off", Quantity.WAIT),
         (outage(25), outage(5, lost=3000), "worse", Quantity.LOST_WRITES),
-        (outage(10), outage(11), "", None),
+        (outage(10), outage(11), "alike", None),
     ],
 )
-def test_the_gravest_quantity_decides_the_mark(before, now, mark, deciding):
+def test_the_gravest_quantity_decides_the_verdict(before, now, verdict, deciding):
     """A wait would outweigh a split brain, or a safeguard be blamed for its few seconds."""
-    difference = compare_results(*(summarise(outcome_of(each)) for each in (before, now)))
-    assert (difference.mark, difference.deciding) == (mark, deciding)
+    old, new = (summarise(outcome_of(each)) for each in (before, now))
+    difference = compare_results(old, new)
+    assert (difference.verdict, difference.deciding) == (verdict, deciding)
+    assert difference.mark == {"trade-off": "worse", "alike": ""}.get(verdict, verdict)
+
+    opposite = {"better": "worse", "worse": "better"}.get(verdict, verdict)
+    assert compare_results(new, old).verdict == opposite
 
 
 @pytest.mark.parametrize(
-    ("before", "now", "direction", "mixed", "only_after"),
+    ("before", "now", "verdict", "only_after"),
     [
-        (outage(10), outage(10), 0, False, False),
-        (outage(30), outage(10), -1, False, False),
-        (outage(10), outage(30), 1, False, False),
-        (outage(30), outage(10, lost=50), 1, True, False),
-        (HARMLESS, UNPROTECTED, 1, False, True),
-        (UNPROTECTED, HARMLESS, -1, False, False),
-        (outage(30), UNPROTECTED, 1, True, False),
-        (HARMLESS, outage(900, OPERATOR), 1, False, False),
+        (outage(10), outage(10), "alike", False),
+        (outage(30), outage(10), "better", False),
+        (outage(10), outage(30), "worse", False),
+        (outage(30), outage(10, lost=50), "trade-off", False),
+        (split(300, REPAIR), outage(54), "trade-off", False),
+        (HARMLESS, UNPROTECTED, "worse", True),
+        (UNPROTECTED, HARMLESS, "better", False),
+        (outage(30), UNPROTECTED, "trade-off", False),
+        (HARMLESS, outage(900, OPERATOR), "worse", False),
     ],
 )
-def test_one_worse_column_makes_a_fault_worse(before, now, direction, mixed, only_after):
-    """A gain in one column would hide a loss in another."""
+def test_one_worse_column_makes_a_fault_worse(before, now, verdict, only_after):
+    """A gain in one column would hide a loss in another from the gate."""
     change = change_of(before, now)
-    assert (change.direction, change.mixed, change.only_after) == (direction, mixed, only_after)
+    assert (change.verdict, change.only_after) == (verdict, only_after)
+    assert change.difference.is_worse == (verdict in ("worse", "trade-off"))
 
 
 @pytest.mark.parametrize(

@@ -78,7 +78,7 @@ def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
     profile = profile_of(crash=("down", ["w"], "1y", "3h"), power=("down", ["w"], "1y", "1h"))
     (finding,) = (each for each in analyse_under(LONE, profile)[0].findings if each.annual)
     assert finding.annual.share_of("outage") == pytest.approx(3 / (3 + 1), abs=0.005)
-    assert finding.heading == "Host w dies (crash): 75 % of the downtime, about once a year."
+    assert finding.heading == "Host w dies (crash): 75 % of the downtime, 182 min a year."
     assert finding.details == [
         ("Example, lasting 30 min", "users are down until it is repaired."),
         ("Cause", "no instance of web is running."),
@@ -140,7 +140,7 @@ def test_a_harm_that_needs_a_long_fault_does_not_get_the_rate_of_short_ones():
         if each.fault.name == "cut east-west" and each.harm == "split brain"
     )
     (wait,) = (finding for finding in analysis.findings if finding.annual)
-    assert (split.per_year, split.frequency) == (None, "")
+    assert split.per_year is None
     assert wait.when == "When east and west are partitioned for 10 s"
     assert wait.per_year == pytest.approx(12.2, rel=0.01)
     assert outcome_rows(SHOP, analysis.verdict)["east-west is cut"].startswith("two masters")

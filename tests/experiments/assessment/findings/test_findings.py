@@ -223,7 +223,7 @@ def test_findings_are_ranked_by_annual_harm():
     crashes = sengu.profile({"title": "Only crashes", "faults": {"crash": crash}})
     lost_writes, *others = analyse_under(REDIS, crashes.spec)[0].findings
     assert lost_writes.harm == "lost writes"
-    assert {finding.frequency for finding in others if finding.harm == "split brain"} == {""}
+    assert {finding.per_year for finding in others if finding.harm == "split brain"} == {None}
 
 
 def test_normal_failovers_and_hung_instances_are_not_findings():

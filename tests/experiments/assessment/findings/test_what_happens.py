@@ -16,11 +16,11 @@ from sengu.experiments.commands.board.playback import record_playback
 from sengu.experiments.commands.inject.planning import plan_trials
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
-from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
 from sengu.experiments.outcomes.fault_result import FaultResult
 from sengu.experiments.outcomes.outcomes import FaultCase
+from sengu.experiments.outcomes.placed_results import place_results
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
@@ -28,10 +28,10 @@ from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.scorecard.fault_names import name_incident
 from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from sengu.experiments.text.advice.brief_findings import describe_causes
+from sengu.experiments.text.outcomes.cell_words import word_cell
 from sengu.experiments.text.outcomes.fault_table import describe_outcome, list_lines
-from sengu.experiments.text.outcomes.outcome_summary import describe_briefly
 from tests.support.claim_audit import small_design
-from tests.support.given_sweeps import given_sweep, scorecard_of
+from tests.support.given_sweeps import given_fault, given_sweep, scorecard_of
 from tests.support.made_up_trials import DOWN, SPLIT, build_evaluator, outage, outcomes_of
 from tests.support.single_faults import modes_of, survey, year_with
 
@@ -74,8 +74,8 @@ def test_a_finding_and_the_tables_have_the_share_of_the_users() -> None:
 
     finding = describe_harm(cut, "outage", THREE_APPS.spec)
     assert name_harm(finding) == "A third of the users are down"
-    assert describe_briefly({INITIAL: trials}, follows_master=False) == "a third down"
-    row = ComparedFault(cut.mode.fault, {"d": trials})
+    assert word_cell(place_results({INITIAL: trials})).line == "a third down"
+    row = given_fault(cut.mode.fault, {"d": trials})
     scorecard = scorecard_of(given_sweep(["d"], {DOWNTIME: [9]}, compared=[row]))
     assert scorecard.grid.rows[0].cells[0].text == "a third down"
     assert describe_outcome(cut).startswith("a third down;")
@@ -91,15 +91,16 @@ def test_a_short_cell_keeps_the_share() -> None:
     def describe(*trials: object) -> str:
         placements = (INITIAL, Placement("shop", "b"))
         cases = dict(zip(placements, map(summarise, trials), strict=False))
-        return describe_briefly(cases, follows_master=False)
+        return word_cell(place_results(cases)).line
 
     most = {"unserved": UnservedUsers(0.67)}
     both = outage(1800, "after repair", split_brain_s=600, one_master="after repair", **most)
-    assert describe(both) == "2/3 down, two masters"
-    assert describe(SPLIT, outage(1800, "after repair", **most)) == "two masters, or 2/3 down"
-    assert describe(both, DOWN) == "2/3+ down, two masters"
-    assert describe(outage(1800, "after repair", **most), DOWN) == "two thirds down, or all"
-    assert describe(outage(960, **most)) == "16 min for two thirds"
+    assert describe(both) == "two thirds down, two masters"
+    partial = outage(1800, "after repair", **most)
+    assert describe(SPLIT, partial) == "two masters; two thirds down if b is master"
+    assert describe(both, DOWN) == "two thirds down, two masters; down if b is master"
+    assert describe(partial, DOWN) == "two thirds down; down if b is master"
+    assert describe(outage(960, **most)) == "16 min, for two thirds of the users"
 
 
 def test_inject_and_its_timeline_have_the_share_of_the_users() -> None:
@@ -219,7 +220,10 @@ def test_no_two_rows_have_one_label() -> None:
             cases.append(FaultCase(outcome, placement))
 
     scored = [case for case in cases if case.outcome.mode.fault.kind in KINDS]
-    rows = [ComparedFault(each.mode.fault, {"d": FaultResult()}, moved) for each, moved in scored]
+    rows = [
+        given_fault(each.mode.fault, {"d": FaultResult()}, placement=moved)
+        for each, moved in scored
+    ]
     points = SimpleNamespace(inputs={"d": SimpleNamespace(design=design)})
     tables = {
         "faults": [line.label for line in list_lines(cases, design)],

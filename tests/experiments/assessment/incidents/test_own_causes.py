@@ -49,9 +49,6 @@ def test_a_partial_site_fault_is_split_by_the_instances_that_it_spares():
     assert instances.annual.share_of("outage") == pytest.approx(2 / 5, abs=0.05)
     assert store.annual.share_of("outage") == pytest.approx(3 / 5, abs=0.05)
 
-    both = store.annual._replace(others=instances.groups)
-    assert both.faults_per_year == store.annual.faults_per_year
-
     # A step is credited against the same part of the fault, not against all of it.
     assert _measure_remainder(store.groups, year) == pytest.approx(store.amounts["outage"])
 

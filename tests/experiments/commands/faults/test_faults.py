@@ -150,8 +150,8 @@ def test_a_change_is_worse_or_better() -> None:
     ]
     now = [make_outcome("kill a", 20.0), make_outcome("kill b", 10.0), make_outcome("kill c", 5.5)]
     now.append(make_outcome("kill d", 1800.0, "by a person"))
-    directions = [(change.fault, change.direction) for change in changed(before, now)]
-    assert directions == [("kill a", 1), ("kill d", 1), ("kill b", -1)]
+    verdicts = [(change.fault, change.verdict) for change in changed(before, now)]
+    assert verdicts == [("kill a", "worse"), ("kill d", "worse"), ("kill b", "better")]
 
 
 @pytest.mark.parametrize(

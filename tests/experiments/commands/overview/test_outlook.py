@@ -12,6 +12,8 @@ from sengu.experiments.advice.effects.residual import RemainingCost, Residual, f
 from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.costs import assign_final_costs
 from sengu.experiments.advice.steps.step import PlanStep
+from sengu.experiments.assessment.assess import assess_faults
+from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import find_regression
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
@@ -22,7 +24,6 @@ from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.results.metrics import DOWNTIME, WRITES_LOST
 from sengu.experiments.text.advice.brief_changes import format_advice
 from sengu.experiments.text.advice.brief_outlook import format_outlook
-from sengu.experiments.text.outcomes.outcome_summary import MAX_CELL
 from sengu.models.base.system import ProposedChange
 from tests.support.made_up_trials import (
     DOWN,
@@ -38,8 +39,10 @@ from tests.support.made_up_trials import (
     outage,
     outcomes_of,
 )
+from tests.support.single_faults import survey
 
 LOSS = outage(20, lost=4000)
+LATE_SPLIT = replace(SPLIT, splits_after_repair=True)
 
 
 @pytest.fixture(autouse=True)
@@ -78,25 +81,27 @@ def read_statements(before, after=None, coverage=()):
 @pytest.mark.parametrize(
     ("initial", "moved", "text"),
     [
-        ([QUICK], [outage(25)], "25 s"),
+        ([QUICK], [outage(25)], "20 s"),
+        ([QUICK], [outage(90)], "20 s; 90 s if b is master"),
         ([QUICK] * 99 + [DOWN], [QUICK], "20 s"),
-        ([QUICK], [QUICK] * 6 + [SLOW], "20 s, sometimes slow"),
-        ([LOSS] * 6 + [SLOW], [QUICK], "20 s, writes lost"),
-        ([QUICK], [LOSS] * 6 + [DOWN], "20 s, sometimes down"),
-        ([QUICK] * 6 + [SPLIT], [QUICK], "sometimes two masters"),
+        ([QUICK], [QUICK] * 6 + [SLOW], "20 s; 16 min in 1 of 7 if b is master"),
+        ([outage(114)] * 55 + [SLOW] * 45, [QUICK], "114 s; 16 min in 45 %"),
+        ([LOSS] * 6 + [SLOW], [QUICK], "20 s, 4,000 writes lost; 16 min in 1 of 7"),
+        ([QUICK], [LOSS] * 6 + [DOWN], "20 s; down in 1 of 7 if b is master"),
+        ([QUICK] * 6 + [SPLIT], [DOWN], "20 s; two masters in 1 of 7"),
         ([SPLIT], [SPLIT], "20 s, then two masters"),
-        ([DOWN] * 3 + [QUICK], [QUICK], "often down"),
-        ([QUICK], [DOWN], "down if it is on b"),
-        ([QUICK], [SPLIT], "two masters if it is on b"),
-        ([SPLIT], [DOWN], "two masters, or down"),
-        ([HALF_DOWN], [SPLIT], "two masters, or half down"),
+        ([LATE_SPLIT], [LATE_SPLIT], "20 s, two masters after the repair"),
+        ([DOWN] * 3 + [QUICK], [QUICK], "down, in 3 of 4"),
+        ([QUICK], [DOWN], "20 s; down if b is master"),
+        ([QUICK], [SPLIT], "20 s; 20 s, then two masters if b is master"),
+        ([SPLIT], [DOWN], "20 s, then two masters; down if b is master"),
+        ([HALF_DOWN], [DOWN], "half down; down if b is master"),
     ],
 )
-def test_a_row_has_the_worst_placement_and_one_addition(initial, moved, text):
+def test_a_cell_has_todays_outcome_and_the_gravest_other(initial, moved, text):
     """The death of the master would seem harmless because the file names the better host."""
     verdict = judge({"down a": initial, "down b": [NONE]}, {"down b": moved})
     assert read_rows(verdict) == {"shop's master dies": text}
-    assert len(text) <= MAX_CELL
 
 
 def test_the_examples_follow_the_masters_and_repeat_no_row():
@@ -107,8 +112,8 @@ def test_the_examples_follow_the_masters_and_repeat_no_row():
 
     assert read_rows(judge(initial, moved), examples=examples) == {
         "shop's master dies": "20 s",
-        "shop's redis crashes": "20 s, writes lost",
-        "site west is lost": "down if b is master",
+        "shop's redis crashes": "no outage; 20 s, 4,000 writes lost if b is master",
+        "site west is lost": "no outage; down if b is master",
     }
 
 
@@ -134,7 +139,12 @@ def test_of_many_stores_the_worst_have_a_row():
         ("hang c", [QUICK], [SLOW], "users wait over 5 min when c hangs"),
         ("hang c", [QUICK], [outage(90)], "users wait 1.5 min instead of 20 s when c hangs"),
         ("hang c", [QUICK], [LOSS], "4,000 writes are lost when c hangs"),
-        ("down c", [NONE], [SPLIT], "there are two masters when c returns from an outage"),
+        (
+            "down c",
+            [NONE],
+            [SPLIT],
+            "there are two masters when c returns from an outage (once in 5 years)",
+        ),
     ],
 )
 def test_a_fault_that_gets_worse_is_stated_once(fault, before, after, text):
@@ -164,8 +174,8 @@ def test_the_gravest_three_are_stated_and_the_others_counted():
     *stated, count = read_statements(judge(dict.fromkeys(after, (QUICK,))), judge(after))
 
     assert [line.rpartition(" when ")[2] for line in stated] == [
-        "d hangs.",
         "d is isolated.",
+        "d hangs.",
         "c hangs.",
     ]
     assert count == "The steps make 1 more fault worse."
@@ -183,15 +193,15 @@ def test_lines_that_differ_only_by_the_store_are_merged():
     assert [line.rpartition(" when ")[2] for line in others] == ["c hangs.", "d hangs."]
 
 
-def test_faults_with_a_rate_are_stated_first():
+def test_the_likeliest_fault_is_always_stated():
     """A fault that the profile lacks would hide one that it has, or a new split brain would go."""
     after = {"down c": [outage(90)], "hang c": [DOWN], "hang d": [DOWN], "isolate d": [SPLIT]}
     after["hang b"] = [DOWN]
     before = judge(dict.fromkeys(after, (QUICK,)))
-    first, *others, count, _remaining = read_statements(before, judge(after))
+    first, _, last, count, _remaining = read_statements(before, judge(after))
 
-    assert first.endswith("when c dies.")
-    assert any(line.endswith("two masters when d is isolated.") for line in others)
+    assert first.endswith("two masters when d is isolated.")
+    assert last.endswith("when c dies (once in 5 years).")
     assert count == "The steps make 2 more faults worse."
 
 
@@ -241,10 +251,48 @@ def test_without_steps_the_fatal_faults_are_listed():
     initial = {"down c": [DOWN], "down d": [DOWN], "down west": [NONE], "hang c": [DOWN]}
     initial["down east"] = [QUICK] * 99 + [DOWN]
     assert read_statements(judge(initial, {"down west": [SPLIT]})) == [
-        "Fatal When c or d dies, users are down.",
-        "When west returns from an outage that began with b as master, there are two masters.",
+        "Fatal When west returns from an outage that began with b as master, "
+        "there are two masters.",
+        "When c or d dies, users are down.",
         "Recovery can also fail when site east is lost, or in 1 other case.",
     ]
+
+
+def test_no_count_hides_a_split_brain():
+    """A count of other cases would be all that is said of two masters."""
+    trials = {"down c": [DOWN], "hang c": [DOWN], "hang d": [DOWN], "hang a": [SPLIT]}
+    _, split, others = read_statements(judge(trials))
+    assert split == "There can be two masters when a hangs."
+    assert others == "Recovery can fail in 2 other cases."
+
+    faults = [f"{kind} {host}" for kind in ("hang", "isolate") for host in "cd"]
+    before, after = (judge(dict.fromkeys(faults, (trial,))) for trial in (QUICK, SPLIT))
+    assert "The steps make 1 more fault worse (1 with two masters)." in read_statements(
+        before, after
+    )
+
+
+def test_a_loss_that_is_fatal_anyway_can_get_worse_after_failovers():
+    """A step that turns 3 s into half an hour once two masters have moved would have no price."""
+    design = sengu.parse_design("""
+        hosts: {east: [a, b, s], west: [c, d]}
+        redis: {one: [a, c], two: [b, d]}
+        sentinel: {one: [a, c, s], two: [b, d, s]}
+        applications: {web: {instances: [s, c], stores: [one, two]}}
+    """)
+    evaluator = build_evaluator(design)
+    before = assess_faults(
+        FixEvaluator(design, map, survey(design, "down a", "down b", "down east"))
+    )
+    settings = ("redis.one.min-replicas-to-write=1",)
+    after = find_final_survival(evaluator, settings)
+    plan = make_plan(after)
+    plan = replace(plan, steps=(plan.steps[0]._replace(settings=settings),))
+
+    outlook = BeforeAfter(evaluator, before.verdict, []).summarise(plan)
+    worse = {effect.fault.name: effect for effect in (*outlook.worse, *outlook.more_worse)}
+    assert worse["down east"].placement.moves == {"one": "c", "two": "d"}
+    assert "down east" in [effect.fault.name for effect in outlook.fatal_losses]
 
 
 def test_other_fatal_faults_are_named_by_kind():

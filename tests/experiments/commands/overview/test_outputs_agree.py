@@ -224,7 +224,7 @@ def check_findings(outputs: Outputs) -> None:
     for letter, finding in zip(name_findings([1, 2, 3]), findings, strict=False):
         assert flatten(finding.heading) in outputs.faults
         annual = finding.annual
-        fault = f"{annual.faults}, {annual.frequency}." if annual else finding.heading[1:]
+        fault = f"{annual.faults}: {annual.cost}." if annual else finding.heading[1:]
         assert flatten(fault) in page
 
         (summary,) = re.findall(rf"(?m)^{letter}  (.*)$", outputs.screen)

@@ -31,5 +31,5 @@ def test_both_show_the_larger_sample(in_scorecard: int, in_table: int) -> None:
 
     (line,) = (line for line in table.lines if line.rows and line.rows[0].fault == death.fault)
     assert len(line.rows) == 1
-    assert line.trials[0].waits_s == incident.results["shop"].waits_s
-    assert incident.results["shop"].trials == 30
+    assert line.trials[0].waits_s == incident.results["shop"].initial.waits_s
+    assert incident.results["shop"].initial.trials == 30

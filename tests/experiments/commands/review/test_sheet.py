@@ -86,7 +86,9 @@ def crowd(review: Review, count: int, main_count: int) -> Review:
         FaultEffect(TrialSummary(finding.outcome), finding.placement, Harm.DOWN, 0.1, step=1)
         for finding in review.findings
     ]
-    outlook = review.outlook._replace(worse=effects, more_worse=4, fatal_losses=effects)
+    outlook = review.outlook._replace(
+        worse=effects, more_worse=effects[:1] * 4, fatal_losses=effects
+    )
     return replace(with_subject(review, plan=plan, outlook=outlook), milestones=milestones)
 
 

@@ -133,15 +133,15 @@ def test_a_trade_off_is_named_with_both_sides() -> None:
     )
 
 
-@pytest.mark.parametrize(("frequency", "remark"), [
-    ("", "The figures exclude finding B, a split brain that has no rate."),
-    ("about once a year", ""),
+@pytest.mark.parametrize(("per_year", "remark"), [
+    (None, "The figures exclude finding B, a split brain that has no rate."),
+    (1.0, ""),
 ])  # fmt: skip
-def test_the_risk_names_a_split_brain_that_it_omits(frequency: str, remark: str) -> None:
+def test_the_risk_names_a_split_brain_that_it_omits(per_year: float | None, remark: str) -> None:
     """If this fails, the page would report no split brain above a finding that shows one."""
     review = make_review()
     review.findings = [
-        SimpleNamespace(harm=harm, frequency=frequency) for harm in ("outage", "split brain")
+        SimpleNamespace(harm=harm, per_year=per_year) for harm in ("outage", "split brain")
     ]
     review.annual = {("own", "any"): YearlyTotal((), sample_size=100)}
     review.subject = "own"
