@@ -58,12 +58,12 @@ from sengu.models.script.code import Code, code_warnings, format_script_args, us
 from sengu.sim.distributions import distribution_from_mapping, distribution_to_text
 from sengu.sim.process_lock import Exclusive, exclusive
 lazy from sengu.experiments.api.configs import read_deployment
+lazy from sengu.experiments.api.scenes import draw_design
 lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 lazy from sengu.experiments.config_files.assembly.reading import read_configs
 lazy from sengu.experiments.config_files.inputs.drafts.build import draft_yaml
 lazy from sengu.experiments.estimate.analysis.sweep.grid import label
 lazy from sengu.experiments.estimate.size_limit import MAX_HOSTS
-lazy from sengu.experiments.figures.drawings.drawing import draw
 lazy from sengu.experiments.figures.drawings.html import drawing_html
 lazy from sengu.experiments.figures.drawings.slide import plot_drawing
 lazy from sengu.experiments.figures.picture import Picture, make_target, to_picture
@@ -393,7 +393,7 @@ class Design(Loaded[DesignSpec]):
         The arguments are as in :meth:`sengu.Results.figure`.
         """
         axes = make_target(ax, size, subtitle, footnote, title).axes()
-        plot_drawing(draw(self.spec), axes, title=get_display_title(self), name=self.name)
+        plot_drawing(draw_design(self.spec), axes, title=get_display_title(self), name=self.name)
         return to_picture(axes, f"the design {self.name}")
 
     def _repr_html_(self) -> str:
@@ -401,7 +401,7 @@ class Design(Loaded[DesignSpec]):
         assumed = describe_assumptions(self)
         note = f"<p><small>Assumed: {escape(assumed)}</small></p>" if assumed else ""
         heading = ": ".join(dict.fromkeys((self.name, get_display_title(self))))
-        return drawing_html(heading, self.spec) + note
+        return drawing_html(heading, draw_design(self.spec)) + note
 
 
 def _suggest_profile_prefix(error: SpecError) -> None:

@@ -1,7 +1,6 @@
 """Read the selected part of a stored study for plotting, one column at a time."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -46,14 +45,9 @@ class StoredStudy:
 
     @property
     def directory(self) -> Path:
-        """The directory with the whole years; see `simulate_years` if there are none yet."""
+        """The directory with the whole years, which the command has simulated."""
         assert self.result.stored_years is not None
         return self.result.stored_years.directory
-
-    def simulate_years(self) -> StoredStudy:
-        """Return the same selection with the estimates of whole years, simulated if necessary."""
-        result = replace(self.result, estimates=self.result.simulate_years())
-        return StoredStudy(result, self.choice)
 
     @property
     def seed(self) -> int:

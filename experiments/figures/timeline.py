@@ -5,7 +5,6 @@ figure must have its final width.
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from itertools import chain
 from typing import Final, NamedTuple
 
@@ -17,12 +16,11 @@ from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import (
     add_legend_below,
     apply_layout,
-    choose_title,
     ensure_height,
     set_footnote,
     set_heading,
 )
-from sengu.experiments.figures.picture import NotDrawable, Picture, PlotTarget, to_picture
+from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_print
 from sengu.experiments.figures.style import figure_style, state_style
 from sengu.experiments.figures.timeline_bars import draw_lane_bars
@@ -36,21 +34,15 @@ from sengu.experiments.figures.timeline_marks import (
     merge_repeats,
     place_labels,
 )
-from sengu.experiments.phrases import abbreviate, capitalise_first, join_words, pluralise
+from sengu.experiments.phrases import abbreviate, join_words, pluralise
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
-from sengu.experiments.simulation.timeline.timeline import Timeline, record_timeline
-from sengu.experiments.simulation.trials.harm import harm_of
-from sengu.experiments.simulation.trials.trial import Trial, TrialConfig
+from sengu.experiments.simulation.timeline.record import Timeline
 from sengu.experiments.simulation.trials.unserved import name_share, name_users
-from sengu.sim.clock import format_duration, to_seconds
 
 MAX_ROWS: Final = 8
 
-_NO_IMPACT: Final = "no impact on users"
-
-_MAX_FAULTS: Final = 4
-"""The number of faults that a footnote has room for."""
+NO_IMPACT: Final = "no impact on users"
 
 _LINE_EMS: Final = 1.3 * SMALL
 """The height of a line of labels, which is the unit of the y-axis."""
@@ -352,63 +344,4 @@ def harm_title(
     if loses_writes:
         # The count is exact, like the labels in the masters' lanes.
         harms.append(f"{pluralise(round(writes_lost), 'write')} lost")
-    return join_words(harms) or _NO_IMPACT
-
-
-def draw_trial(
-    config: TrialConfig,
-    design_title: str,
-    target: PlotTarget,
-    rows: int = MAX_ROWS,
-    which: str = "",
-) -> Picture:
-    """Run a trial and draw its timeline, titled with its impact, its faults and ``which`` it is."""
-    trial, timeline = record_timeline(config)
-
-    title = _write_trial_title(trial)
-    source = f"{abbreviate(design_title)}: {_describe_faults(config)}"
-    if which:
-        source += f" ({which})"
-
-    from_fault = replace(timeline, origin_s=to_seconds(trial.fault_ns))
-    ax = draw_timeline(
-        from_fault, target, title=capitalise_first(title), rows=rows, shorten=True, source=source
-    )
-    return to_picture(ax, source)
-
-
-def _write_trial_title(trial: Trial) -> str:
-    """Describe the impact of a trial. A split brain that outlasts it has no duration."""
-    service = trial.world.service
-    downtime_s = trial.total_downtime_s
-    split_brain_s = trial.class_seconds().get("split-brain", 0.0)
-    writes_lost = sum(harm.lost for harm in harm_of(trial))
-
-    endings = []
-    if service.failing_applications:
-        endings.append("not recovered")
-    if service.availability_class == "split-brain":
-        split_brain_s = 0.0
-        endings.append("two masters remain")
-
-    titles = []
-    for brief in (False, True):
-        harms = harm_title(
-            downtime_s, split_brain_s, writes_lost, trial.downtime_by_share_s, brief=brief
-        )
-        ended = [] if endings and harms == _NO_IMPACT else [harms]
-        titles.append("; ".join([*ended, *endings]))
-    return choose_title(*titles)
-
-
-def _describe_faults(config: TrialConfig) -> str:
-    """Describe the faults of a trial, in the syntax of ``--fault``."""
-    descriptions = []
-    for fault in config.faults:
-        text = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
-        if fault.lasts_ns:
-            text += f" for {format_duration(fault.lasts_ns)}"
-        descriptions.append(text)
-    if len(descriptions) > _MAX_FAULTS:
-        descriptions[_MAX_FAULTS - 1 :] = [f"{len(descriptions) - _MAX_FAULTS + 1} more faults"]
-    return "; ".join(descriptions)
+    return join_words(harms) or NO_IMPACT

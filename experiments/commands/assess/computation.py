@@ -22,13 +22,13 @@ from sengu.experiments.commands.assess.cached_results import (
 from sengu.experiments.commands.assess.request import AssessmentRequest
 from sengu.experiments.commands.assess.stage import Stage
 from sengu.experiments.commands.base.before_after import BeforeAfter
+from sengu.experiments.commands.base.missing_operators import describe_missing_operators
 from sengu.experiments.commands.base.studies import build_execution, simulate_study
 from sengu.experiments.commands.faults.search.preview import preview
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import read_only_total
 from sengu.experiments.estimate.result import StudyResult
-from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.experiments.workers.command_scope import share_workers
 
 _TRYING_FAULTS: Final = "trying each fault"

@@ -10,6 +10,8 @@ planning.py         builds a study from arguments; studies.py runs, resumes or e
 variations.py       reads ``--vary``; current_values.py finds the values that change nothing
 fault_trials.py     tries the single faults of its designs
 before_after.py     tries them without and with the steps; step_export.py: the steps as JSON
+trial_figure.py     runs one trial, and draws its timeline
+missing_operators.py  warns about a profile in which no operator is on call
 cache_keys.py       the cache keys of whole answers
 outputs.py          output files and directories, and the overwrite guard
 default_outputs.py  protects the files whose names the user did not choose

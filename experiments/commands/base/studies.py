@@ -15,6 +15,7 @@ from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import list_titles
 from sengu.experiments.cache.session import find_session
 from sengu.experiments.commands.base.designs import load_designs
+from sengu.experiments.commands.base.missing_operators import describe_missing_operators
 from sengu.experiments.commands.base.planning import ADVANCED_OPTIONS, StudyRequest, build_study
 from sengu.experiments.display.progress import (
     ANNUAL_ESTIMATE,
@@ -64,7 +65,6 @@ from sengu.experiments.study.storage import (
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
 from sengu.experiments.study.stored_years import Scratch, StoredYears, load_if_complete
 from sengu.experiments.study.study_directory import StudyDirectory
-from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 from sengu.experiments.workers.pace import TaskProgress
 from sengu.experiments.workers.worker_map import worker_map
 from sengu.models.base.spec.remarks import warn_once

@@ -5,9 +5,10 @@ from itertools import groupby, pairwise
 from operator import itemgetter
 from typing import Any, Final
 
+from sengu.experiments.api.scenes import record_scenes
 from sengu.experiments.figures.drawings.drawing import draw, service_status
 from sengu.experiments.figures.drawings.html import svg
-from sengu.experiments.figures.drawings.scene import ProcessState, Scene, record_scenes
+from sengu.experiments.figures.drawings.scene import ProcessState, Scene
 from sengu.experiments.figures.style import PALETTE
 from sengu.experiments.outcomes.survey import AFTER_NS, load_operators
 from sengu.experiments.phrases import join_first

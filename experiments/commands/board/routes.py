@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.scenes import draw_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.commands.assess.assessment import Assessment
@@ -34,7 +35,6 @@ from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.question import review
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.estimate.annual.sources import list_sources
-from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.outcomes.survey import survey_with
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
@@ -63,7 +63,8 @@ def _handle_open(board: BoardState, body: Body, send: Send) -> None:
     if not board.original:
         designs = [Design.of(name) for name in STARTERS]
         cards = [
-            (design.name, design.title, svg(draw(design.spec, small=True))) for design in designs
+            (design.name, design.title, svg(draw_design(design.spec, small=True)))
+            for design in designs
         ]
         send({"starters": cards})
         return

@@ -5,9 +5,9 @@ from typing import Any
 
 from sengu.experiments.api.configs import check_design
 from sengu.experiments.api.designs import Design, get_display_title
+from sengu.experiments.api.scenes import draw_design
 from sengu.experiments.commands.board.edits import NEW_STORES, is_movable
 from sengu.experiments.commands.tune.timeouts import TunableOption, list_timeouts
-from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.spec.positions import locate
 from sengu.models.assembly.design.design import DesignSpec
@@ -18,7 +18,7 @@ Json = dict[str, Any]
 def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
     """Return the page's view of a design, including any ``warnings`` from parsing it."""
     spec, timeouts = design.spec, list_timeouts(design.spec)
-    full, small = (draw(spec, small=flag) for flag in (False, True))
+    full, small = (draw_design(spec, small=flag) for flag in (False, True))
     topology, provenance = full.topology, spec.provenance
     return {
         "title": get_display_title(design),

@@ -18,7 +18,8 @@ from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_tit
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
+from sengu.experiments.simulation.timeline.record import Timeline
+from sengu.experiments.simulation.timeline.timeline import build_timeline
 
 MARGIN_SHARE: Final = 0.08
 """The margin shown before and after the incident, as a fraction of the incident's duration."""

@@ -12,7 +12,7 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.local_shell import quote
 from sengu.models.base.stores.stages import STAGES, Stage
 from sengu.sim.clock import to_seconds
-lazy from sengu.experiments.simulation.timeline.timeline import Timeline
+lazy from sengu.experiments.simulation.timeline.record import Timeline
 lazy from sengu.sim.recorded_faults import RecordedFault
 
 OBSERVERS: Final = {"name": "published name"} | {

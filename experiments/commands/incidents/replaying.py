@@ -17,7 +17,8 @@ from sengu.experiments.commands.incidents.stored_run import (
 from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.simulation.recording.driven_world import RunConfig
 from sengu.experiments.simulation.recording.rows import RunKey, stage_rows
-from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
+from sengu.experiments.simulation.timeline.record import Timeline
+from sengu.experiments.simulation.timeline.timeline import build_timeline
 from sengu.experiments.simulation.trials.event_log import as_events
 from sengu.models.base.stores.stages import Stage, StageSeconds
 from sengu.models.script.blocks import format_script_options

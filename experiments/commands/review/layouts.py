@@ -3,7 +3,8 @@
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from sengu.experiments.figures.drawings.drawing import Drawing, draw
+from sengu.experiments.api.scenes import draw_design
+from sengu.experiments.figures.drawings.drawing import Drawing
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.phrases import join_words
 from sengu.experiments.text.design_differences import group_hosts_by_system
@@ -41,7 +42,7 @@ def group_by_drawing(designs: Mapping[str, DesignSpec]) -> list[tuple[Drawing, l
     """Return each distinct small drawing, with the names of the designs that have it."""
     groups: dict[str, tuple[Drawing, list[str]]] = {}
     for name, design in designs.items():
-        drawing = draw(design, small=True)
+        drawing = draw_design(design, small=True)
         _, names = groups.setdefault(svg(drawing), (drawing, []))
         names.append(name)
     return list(groups.values())

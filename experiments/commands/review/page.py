@@ -10,6 +10,7 @@ from typing import Final
 from jinja2 import Environment
 
 from sengu.experiments.api.designs import describe_assumptions
+from sengu.experiments.api.scenes import draw_design
 from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.commands.review import (
     annual_figures,
@@ -37,7 +38,6 @@ from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
 from sengu.experiments.display.wrapping import keep_units_attached
-from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import make_environment
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.phrases import join_words, name_steps
@@ -80,7 +80,7 @@ _HELPERS: Final = {
     "list_differences": list_differences,
     "render_grid": render_grid,
     "describe_layout": describe_layout,
-    "draw": draw,
+    "draw": draw_design,
     "group_by_drawing": group_by_drawing,
     "warn_of_threshold": warn_of_threshold,
     "describe_frequency": describe_frequency,

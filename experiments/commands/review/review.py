@@ -12,6 +12,7 @@ from sengu.experiments.advice.advise import (
 )
 from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.api.designs import Design, get_display_title, list_titles
+from sengu.experiments.api.scenes import record_scenes
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.table.rows import list_example_cases
@@ -44,7 +45,7 @@ from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
 from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.estimate.result import StudyResult
-from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
+from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes
 from sengu.experiments.outcomes.survey import load_operators
 from sengu.experiments.results.metrics import WEIGHTED_HARM, WORST_YEAR
 from sengu.experiments.results.summary import DesignSummary

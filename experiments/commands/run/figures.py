@@ -122,7 +122,7 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
 
     study = StoredStudy(result, options)
     if kind in OF_WHOLE_YEARS:
-        study = study.simulate_years()
+        study = StoredStudy(replace(result, estimates=result.simulate_years()), options)
     ax = KINDS[kind].draw(study, replace(target, captions=captions))
     return cast("Figure", ax.get_figure(root=True))
 

@@ -11,6 +11,7 @@ from sengu.experiments.api.design_types import DesignLike, ProfileLike
 from sengu.experiments.api.designs import Design, Profile, caption_design
 from sengu.experiments.commands.base.current_values import find_current
 from sengu.experiments.commands.base.fault_trials import FatalHosts, find_fatal_hosts
+from sengu.experiments.commands.base.missing_operators import describe_missing_operators
 from sengu.experiments.commands.base.planning import (
     StudyRequest,
     build_swept_study,
@@ -61,7 +62,6 @@ from sengu.experiments.study.plan import Study
 from sengu.experiments.text.estimates.assumed_rates import describe_mistakes
 from sengu.experiments.text.estimates.latent_faults import describe_study_latent_faults
 from sengu.experiments.text.estimates.load_table import render_balances
-from sengu.experiments.text.estimates.missing_operators import describe_missing_operators
 
 
 def run_sweep(

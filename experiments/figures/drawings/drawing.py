@@ -23,7 +23,6 @@ from sengu.experiments.figures.drawings.scene import (
     AddressPair,
     ProcessState,
     Scene,
-    find_initial_requests,
 )
 from sengu.experiments.figures.drawings.topology import Topology, build_topology, process_address
 from sengu.experiments.phrases import join_words
@@ -52,13 +51,17 @@ _SERVICE_STATUS: Final = {
 
 
 class Drawing(NamedTuple):
-    """A design laid out for drawing; ``assumed`` lists the boxes of hosts that were guessed."""
+    """A design laid out for drawing; ``assumed`` lists the boxes of hosts that were guessed.
+
+    ``requests`` are the paths of the requests before any fault, which only a trial can find.
+    """
 
     design: DesignSpec
     topology: Topology
     spacing: Spacing
     layout: Layout
     assumed: frozenset[str]
+    requests: frozenset[AddressPair] = frozenset()
 
     @property
     def legend(self) -> dict[str, System]:
@@ -136,7 +139,7 @@ def build_initial_scene(drawing: Drawing) -> Scene:
             for server in servers
         },
         replication=frozenset(topology.replication),
-        requests=find_initial_requests(drawing.design),
+        requests=drawing.requests,
     )
 
 

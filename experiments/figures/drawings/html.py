@@ -12,7 +12,6 @@ from sengu.experiments.figures.drawings import layout
 from sengu.experiments.figures.drawings.scene import Scene
 from sengu.experiments.figures.drawings.topology import describe_omitted_parts
 from sengu.experiments.figures.style import PALETTE
-from sengu.models.assembly.design.design import DesignSpec
 
 _PACKAGE: Final = "sengu.experiments.figures.drawings"
 
@@ -54,12 +53,12 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
     )
 
 
-def drawing_html(heading: str, design: DesignSpec) -> str:
+def drawing_html(heading: str, drawing: shapes.Drawing) -> str:
     """Render a design's drawing with a heading and legend, for a notebook.
 
     The drawing is an image, because JupyterLab strips inline SVG from an untrusted notebook.
     """
-    template, drawing = make_environment().get_template("drawing.html"), shapes.draw(design)
+    template = make_environment().get_template("drawing.html")
     return template.render(
         heading=heading,
         drawing=drawing,

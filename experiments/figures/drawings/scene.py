@@ -3,22 +3,11 @@
 A :class:`Scene` is one frame. Processes are named by address (``redis@a``).
 """
 
-from collections.abc import Iterator, Mapping, Sequence
-from itertools import combinations, pairwise
+from collections.abc import Mapping, Sequence
 from typing import Final, Literal, NamedTuple
 
-from sengu.experiments.simulation.timeline.lanes import lower_lanes
-from sengu.experiments.simulation.timeline.states import STATES
-from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
-from sengu.experiments.simulation.trials.unserved import EVERYBODY, find_unserved_users
 from sengu.experiments.simulation.world.service_state import AvailabilityClass
-from sengu.experiments.simulation.world.world import World
-from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.network.server import Server
-from sengu.models.base.stores.store import Store
-from sengu.models.base.system import HEALTHY_STYLES, Lane, Look
-from sengu.sim.clock import NS_PER_S
-from sengu.sim.watch import Watch
+from sengu.models.base.system import Look
 
 HostState = Literal["down", "hung", "partitioned", "slow"]
 AddressPair = tuple[str, str]
@@ -27,8 +16,6 @@ MASTER: Final = "master"
 """The state of a server that acknowledges writes, whatever term its own documentation uses."""
 
 _SEVERITY: Final = ("good", "unprotected", "degraded", "down", "split-brain")
-_SENTINEL_VOTES: Final = ("sdown", "odown", "failover")
-"""The states in which a Sentinel reports the master as down."""
 
 
 class ProcessState(NamedTuple):
@@ -38,7 +25,8 @@ class ProcessState(NamedTuple):
     look: Look
 
 
-_DOWN, _HUNG = ProcessState("down", "failed"), ProcessState("hung", "frozen")
+DOWN: Final = ProcessState("down", "failed")
+HUNG: Final = ProcessState("hung", "frozen")
 
 
 class Scene(NamedTuple):
@@ -71,64 +59,6 @@ class Scene(NamedTuple):
     notes: tuple[str, ...] = ()
 
 
-class SceneRecorder:
-    """A recorder that captures a scene at every change. Attach it before the trial starts."""
-
-    def __init__(self, trial: Trial) -> None:
-        self._trial = trial
-        self._world = world = trial.world
-        self._lanes = [lane for lane in lower_lanes(world) if lane.name in world.processes]
-        self._scenes: list[Scene] = []
-        Watch(world.kernel, "drawing/scene", self._read_scene, self._append, initial=Scene())
-
-    @property
-    def scenes(self) -> list[Scene]:
-        """All scenes, starting with the last one before the first fault (at a negative time)."""
-        before = [scene for scene in self._scenes if scene.at_s < 0]
-        return [*before[-1:], *self._scenes[len(before) :]]
-
-    def _append(self, scene: Scene) -> None:
-        at_s = (self._world.kernel.now - self._trial.fault_ns) / NS_PER_S
-        if self._scenes and self._scenes[-1].at_s == at_s:
-            self._scenes.pop()
-        self._scenes.append(scene._replace(at_s=at_s))
-
-    def _read_scene(self) -> Scene:
-        world = self._world
-        stores = world.stores
-        return _infrastructure_scene(world)._replace(
-            service=world.service.availability_class,
-            unserved_share=(find_unserved_users(world.service) or EVERYBODY).share,
-            processes=dict(_process_states(world, self._lanes)),
-            masters={
-                name: tuple(server.address for server in store.writable_masters)
-                for name, store in stores.items()
-            },
-            replication=frozenset(
-                pair for store in stores.values() for pair in _replication_pairs(world, store)
-            ),
-            requests=frozenset(_request_hops(world)),
-            notes=tuple(_quorum_notes(world)),
-        )
-
-
-def record_scenes(config: TrialConfig) -> tuple[Trial, list[Scene]]:
-    """Run a trial and return it with its scenes."""
-    recorders: list[SceneRecorder] = []
-    trial = run_trial(config, lambda trial: recorders.append(SceneRecorder(trial)))
-    return trial, recorders[0].scenes
-
-
-def find_initial_requests(design: DesignSpec) -> frozenset[AddressPair]:
-    """Return the request paths before any fault, by simulating the design briefly.
-
-    The result is empty for a design with scripts, because drawing must not run a user's code.
-    """
-    if design.scripts or not design.applications:
-        return frozenset()
-    return frozenset(_request_hops(run_trial(TrialConfig(design, (), NS_PER_S)).world))
-
-
 def pick_key_scenes(
     scenes: Sequence[Scene], end_s: float, harm: AvailabilityClass = "split-brain"
 ) -> tuple[Scene, Scene, Scene]:
@@ -142,7 +72,7 @@ def pick_key_scenes(
 
     def priority(index: int) -> tuple[bool, bool, int, float]:
         scene = scenes[index]
-        halted = any(state in (_DOWN, _HUNG) for state in scene.processes.values())
+        halted = any(state in (DOWN, HUNG) for state in scene.processes.values())
         shows_fault = bool(halted or scene.hosts or scene.broken_links or scene.broken_routes)
         split_stores = sum(len(masters) > 1 for masters in scene.masters.values())
         severity = _SEVERITY.index(scene.service) + split_stores
@@ -150,98 +80,3 @@ def pick_key_scenes(
         return shows_harm, shows_fault, severity, ends_s[index] - scene.at_s
 
     return scenes[0], scenes[max(range(1, len(scenes)), key=priority, default=0)], scenes[-1]
-
-
-def _infrastructure_scene(world: World) -> Scene:
-    """Return a scene with only the state of the hosts and the network."""
-    site_of = {name: host.site for name, host in sorted(world.service.design.hosts.items())}
-    routes = set(combinations(site_of, 2))
-    closed = {pair for pair in routes if not world.network.route(*pair).open}
-
-    def site_pair(route: AddressPair) -> AddressPair:
-        first, second = sorted(site_of[host] for host in route)
-        return first, second
-
-    working = {site_pair(route) for route in routes - closed}
-    links = {link for link in map(site_pair, closed) if link[0] != link[1]} - working
-    unexplained = {route for route in closed if site_pair(route) not in links}
-    reachable = {*route for route in (routes - closed)}
-    isolated = {*route for route in unexplained} - reachable
-    hosts: dict[str, HostState] = {}
-    for name in site_of:
-        host = world.hosts[name]
-        if host.down or host.paused:
-            hosts[name] = "down" if host.down else "hung"
-        elif name in isolated or host.slow_factor > 1.0 or host.disk_stalls:
-            hosts[name] = "partitioned" if name in isolated else "slow"
-    return Scene(
-        hosts=hosts,
-        broken_links=frozenset(links),
-        broken_routes=frozenset(route for route in unexplained if isolated.isdisjoint(route)),
-    )
-
-
-def _process_states(world: World, lanes: Sequence[Lane]) -> Iterator[tuple[str, ProcessState]]:
-    """Yield the state of each process; later entries for an address override earlier ones."""
-    # An operator may start a monitor during the run, so query the managers each time.
-    monitors = (lane for manager in world.managers.values() for lane in manager.lanes)
-    for lane in (*lanes, *monitors):
-        label = lane.read()
-        yield lane.name, ProcessState(label, STATES[lane.kind].get(label, "nominal"))
-    for store in world.stores.values():
-        for address, server in store.servers.items():
-            yield address, _server_state(store, server)
-    for address, process in world.processes.items():
-        if not process.running:
-            yield address, _HUNG if process.alive else _DOWN
-
-
-def _server_state(store: Store, server: Server) -> ProcessState:
-    if server in store.writable_masters:
-        return ProcessState(MASTER, "doubled" if len(store.writable_masters) > 1 else "leading")
-    label = server.display_state
-    look = STATES[store.lane].get(label, "nominal")
-    if look == "leading" and not server.accepts_writes:
-        return ProcessState("no writes", "alarmed")
-    if look in HEALTHY_STYLES:
-        # "Leading" here is a node of a multi-master cluster that is not the writer.
-        return ProcessState(label if look == "leading" else "replica", "following")
-    return ProcessState(label, look)
-
-
-def _request_hops(world: World) -> Iterator[AddressPair]:
-    for instance in world.instances:
-        routes = [
-            (connection.relay and connection.relay.process, pool.write_target.address)
-            for pool in instance.pools
-            if pool.write_target is not None and (connection := pool.connection) is not None
-        ]
-        routes += [
-            (target.proxy, target.backend.process.path)
-            for call in instance.calls
-            if instance.process.running and call.success_share_for(())
-            for target in call.shares
-            if target.share and target.backend.process.running
-        ]
-        for proxy, server in routes:
-            yield from pairwise([instance.process.path, *([proxy.path] if proxy else []), server])
-
-
-def _replication_pairs(world: World, store: Store) -> Iterator[AddressPair]:
-    for source in store.servers.values():
-        if source.process.running and source.is_master:
-            for target in store.in_sync_replicas(source):
-                hosts = source.process.host.name, target.process.host.name
-                # A server notices a dead link only after a timeout; no data flows meanwhile.
-                if target.process.running and world.network.route(*hosts).open:
-                    yield source.address, target.address
-
-
-def _quorum_notes(world: World) -> Iterator[str]:
-    for name, manager in world.managers.items():
-        states = [lane.read() for lane in manager.lanes if lane.kind == "sentinel"]
-        if votes := sum(state in _SENTINEL_VOTES for state in states):
-            yield f"{votes} of {len(states)} Sentinels consider the master of {name} down"
-    for lane in world.cluster_lanes:
-        if STATES[lane.kind].get(state := lane.read()) not in HEALTHY_STYLES:
-            yield f"{lane.name}: {state}"

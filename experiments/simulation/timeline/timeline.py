@@ -3,8 +3,8 @@
 Their columns are those of :func:`sengu.experiments.figures.timeline.plot_timeline`.
 """
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Sequence
+from dataclasses import replace
 
 lazy import pandas as pd
 
@@ -12,6 +12,7 @@ from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import LaneMap, MarkedEvent, collect_marks
 from sengu.experiments.simulation.timeline.named_lanes import find_named_lanes
+from sengu.experiments.simulation.timeline.record import Timeline
 from sengu.experiments.simulation.timeline.selection import (
     LaneInterval,
     clip_rows,
@@ -23,23 +24,6 @@ from sengu.experiments.simulation.trials.still_failing import describe_failures
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
 from sengu.experiments.simulation.trials.unserved import UnservedMeter, sum_by_share
 from sengu.sim.clock import NS_PER_S, to_seconds
-
-
-@dataclass(frozen=True)
-class Timeline:
-    """The lanes and marks of an incident. ``origin_s`` is the time shown as 0.
-
-    ``named`` are the lanes of the programs that blocked users, and of scripts, by priority.
-    ``downtime_by_share_s`` has the downtime of each share of the users, the longest first.
-    ``is_cut_short`` says that a harm was still going on when the trial ended.
-    """
-
-    intervals: pd.DataFrame
-    marks: pd.DataFrame
-    origin_s: float
-    named: tuple[str, ...] = ()
-    downtime_by_share_s: Mapping[float, float] = frozendict()
-    is_cut_short: bool = False
 
 
 def record_timeline(config: TrialConfig) -> tuple[Trial, Timeline]:

@@ -9,5 +9,4 @@ guessed_rates.py      the share of each harm that rests on guessed failure rates
 interim_means.py      the means of finished points, below the progress bar
 assumed_rates.py      the kind of sites and links in a design, and the dominant failure rate
 latent_faults.py      names the latent faults that nobody notices before a failover
-missing_operators.py  warns about a profile in which no operator is on call
 """

@@ -5,10 +5,11 @@ from itertools import combinations
 import pytest
 
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.figures.drawings.drawing import build_arrows, build_initial_scene, draw
+from sengu.experiments.api.scenes import draw_design, record_scenes
+from sengu.experiments.figures.drawings.drawing import build_arrows, build_initial_scene
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.figures.drawings.layout import Box, fit_text
-from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes, record_scenes
+from sengu.experiments.figures.drawings.scene import Scene, pick_key_scenes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.spec.catalogue import load_design
 from sengu.experiments.spec.shipped import shipped
@@ -48,7 +49,7 @@ def overlap(first: Box, other: Box) -> bool:
 def test_boxes_of_a_drawing_do_not_overlap(name: str, small: bool) -> None:
     """If this fails, a host overlaps another or lies outside its site."""
     _, design = load_design(name, [])
-    layout = draw(design, small=small).layout
+    layout = draw_design(design, small=small).layout
     assert set(layout.hosts) == set(design.hosts)
     for first, other in combinations(layout.hosts.values(), 2):
         assert not overlap(first, other)
@@ -73,7 +74,7 @@ def test_boxes_of_a_drawing_do_not_overlap(name: str, small: bool) -> None:
 
 def test_every_remote_monitor_is_drawn() -> None:
     """If this fails, the drawing does not show which hosts decide on a failover."""
-    drawing = draw(load_design("deck-full-third-site", [])[1])
+    drawing = draw_design(load_design("deck-full-third-site", [])[1])
     titles = [arrow.title for arrow in build_arrows(drawing, build_initial_scene(drawing))]
     watched = {title.rpartition("@")[2] for title in titles if "@judge01 to" in title}
     assert watched == {"a01", "a02", "b01", "b02", "db01", "db02"}
@@ -89,7 +90,7 @@ def test_a_split_brain_shows_two_masters_and_the_broken_link() -> None:
     assert not during.replication and not during.hosts
     assert after.replication == {("redis@b", "redis@a")}
     assert any("2 of 3 Sentinels" in note for scene in scenes for note in scene.notes)
-    picture = svg(draw(SHOP), during)
+    picture = svg(draw_design(SHOP), during)
     assert picture.count('class="split-brain"') == 2
     assert "TWO MASTERS" in picture and "link east\N{EN DASH}west, partitioned" in picture
 
@@ -119,7 +120,7 @@ def test_the_initial_drawing_matches_the_simulation(name: str) -> None:
     _, design = load_design(name, [])
     first, rest = (
         play(f"down {next(iter(design.hosts))}", design)[0],
-        build_initial_scene(draw(design)),
+        build_initial_scene(draw_design(design)),
     )
     assert first.replication == rest.replication
     assert first.requests == rest.requests
@@ -129,7 +130,7 @@ def test_the_initial_drawing_matches_the_simulation(name: str) -> None:
 @pytest.mark.parametrize("small", [False, True])
 def test_the_request_path_goes_through_the_proxy(small: bool) -> None:
     """If this fails, the only HAProxy is a single point of failure without any line to it."""
-    drawing = draw(PROXIED, small=small)
+    drawing = draw_design(PROXIED, small=small)
     arrows = build_arrows(drawing, build_initial_scene(drawing))
     assert {arrow.title for arrow in arrows if arrow.kind == "requests"} == {
         "requests: shop1@web to haproxy@lb",
@@ -145,7 +146,7 @@ def test_stores_are_named_and_a_third_site_covers_no_arrow(small: bool) -> None:
         " mysql: {orders: [b, a]}, sentinel: {shop: [a, b, w]}, applications: {web: [web1, web2]}}",
         "annex",
     ).spec
-    drawing = draw(design, small=small)
+    drawing = draw_design(design, small=small)
     picture, layout = svg(drawing, build_initial_scene(drawing)), drawing.layout
     assert picture.count(">Redis shop</text>") == picture.count(">MySQL orders</text>") == 2
     for address, slot in layout.programs.items():
@@ -170,5 +171,5 @@ def test_a_small_drawing_distinguishes_its_zones() -> None:
         "{hosts: {a: eu-central-1a, b: eu-central-1b}, redis: {shop: [a, b]},"
         " applications: {web: [a]}}"
     ).spec
-    picture = svg(draw(design, small=True))
+    picture = svg(draw_design(design, small=True))
     assert "-1a</text>" in picture and "-1b</text>" in picture

@@ -13,8 +13,9 @@ from sengu.experiments.simulation.recording.driven_world import RunConfig, build
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import LaneMap, collect_marks
+from sengu.experiments.simulation.timeline.record import Timeline
 from sengu.experiments.simulation.timeline.selection import MAX_LANES
-from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline, record_timeline
+from sengu.experiments.simulation.timeline.timeline import build_timeline, record_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.catalogue import load_design, load_profile

@@ -21,8 +21,8 @@ from sengu.experiments.spec.completion import leaves
 from sengu.models.base import local_shell
 from sengu.models.base.stores.cause import Cause
 lazy from sengu.experiments.api.designs import Design, get_display_title
+lazy from sengu.experiments.commands.base.trial_figure import draw_trial
 lazy from sengu.experiments.figures.picture import NotDrawable, Picture, make_target
-lazy from sengu.experiments.figures.timeline import draw_trial
 
 MAX_CRASHES: Final = 5
 """Heuristic: the number of distinct simulator errors that are listed."""
