@@ -20,7 +20,8 @@ def select_points(study: StoredStudy, summaries: Sequence[DesignSummary]) -> Swe
     """Return some points of a study, with the metrics of stores and failovers."""
     everything = SweptPoints.of(study.result)
     by_point = {summary.point: summary for summary in everything.summaries}
-    return replace(everything, summaries=[by_point[summary.point] for summary in summaries])
+    selected = [by_point[summary.point] for summary in summaries]
+    return replace(everything, summaries=selected, renamed=study.choice.renamed)
 
 
 def choose_default_panels(builder: ScorecardBuilder) -> list[Metric]:

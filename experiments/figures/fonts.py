@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cache
 from itertools import chain
+from pathlib import Path
 from unicodedata import category
 
 lazy from matplotlib.figure import Figure
@@ -56,6 +57,32 @@ def choose_fonts(text: str, weight: Weight = "normal") -> list[str]:
 
     fallbacks, _ = _find_covering_fonts(letters, weight)
     return list(dict.fromkeys([*list_font_families(), *fallbacks]))
+
+
+def has_cff_font(figure: Figure) -> bool:
+    """Return whether a text may use an OpenType font with PostScript outlines.
+
+    matplotlib would embed those in a PDF as TrueType, which is invalid (its issue 20870).
+    """
+    paths = set()
+    for text in _all_texts(figure):
+        for family in text.get_fontfamily():
+            properties = text.get_fontproperties().copy()
+            properties.set_family(family)
+            with suppress(ValueError):  # matplotlib skips a family that is not installed.
+                paths.add(findfont(properties, fallback_to_default=False))
+
+    return any(map(_has_cff_outlines, paths))
+
+
+def _has_cff_outlines(path: str) -> bool:
+    """Read the tag of a font, or of the first in a collection. Source: OpenType, "Font file"."""
+    with Path(path).open("rb") as file:
+        header = file.read(16)
+        if header.startswith(b"ttcf"):
+            file.seek(int.from_bytes(header[12:]))
+            header = file.read(4)
+    return header.startswith(b"OTTO")
 
 
 def _all_texts(figure: Figure) -> Iterable[Text]:

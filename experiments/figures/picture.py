@@ -11,13 +11,14 @@ from io import BytesIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, cast
 
+lazy from matplotlib import rcParams
 lazy from matplotlib.backends.backend_agg import FigureCanvasAgg
 lazy from matplotlib.figure import Figure
 lazy from PIL import Image
 
 from sengu.experiments.figures.captions import GENERATED, Captions, attach_captions
 from sengu.experiments.figures.errors import NotDrawable as NotDrawable  # noqa: PLC0414
-from sengu.experiments.figures.fonts import use_system_fonts
+from sengu.experiments.figures.fonts import has_cff_font, use_system_fonts
 from sengu.experiments.figures.panels import join_panels
 from sengu.experiments.figures.size import (
     SLIDE,
@@ -135,6 +136,8 @@ def save(fig: Figure, path: Path | str, **options: Any) -> Path:
     use_system_fonts(fig)
     picture = BytesIO()
     with _style_context(fig):
+        if suffix == "pdf" and has_cff_font(fig):
+            rcParams["pdf.fonttype"] = 3  # The style's context restores it.
         fig.savefig(picture, **options)
 
     content = picture.getvalue()

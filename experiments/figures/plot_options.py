@@ -30,6 +30,7 @@ class PlotOptions:
         long_split_brain_s: the threshold of the split-brain risk; None selects the study's own.
         title, x_label, y_labels: replacements for the generated texts; one y label for each panel.
         subtitle, footnote: see `Captions`.
+        renamed: outside a scorecard, the new text for some labels of swept values.
     """
 
     designs: tuple[str, ...] = ()
@@ -49,6 +50,7 @@ class PlotOptions:
     x_ticks: tuple[str, ...] = ()
     slo: Sequence[Promise] = ()
     edits: ScorecardEdits = UNEDITED
+    renamed: Mapping[str, str] = frozendict()
 
     def list_given(self) -> dict[str, object]:
         """Return the options that not every kind takes, by their names in `Results.figure`."""

@@ -98,9 +98,9 @@ class _Layout(NamedTuple):
 
         width_ems = self.label_ems - 1 - _INDENT_EMS * (row.kind == "item")
         label = self.wrap(_write_label(row), width_ems, style)
-        if not row.frequency or self.has_room_beside(row):
+        if not row.aside or self.has_room_beside(row):
             return [label]
-        return [label, self.wrap(row.frequency, width_ems, _Text((), SMALL, colours.NOTES))]
+        return [label, self.wrap(row.aside, width_ems, _Text((), SMALL, colours.NOTES))]
 
     def has_room_beside(self, row: GridRow) -> bool:
         """Return whether the frequency of an item fits on the line of its label."""
@@ -199,7 +199,7 @@ def _measure_label(ax: Axes, row: GridRow, size: float) -> float:
     style = (min(size, 1.1), "bold") if is_total else (min(size, 1.0), "normal")
     width_ems = text_width_px(_write_label(row), ax, *style) / em_px(ax) + 1.5
     if row.kind == "item":
-        width_ems += _INDENT_EMS + text_width_px(row.frequency, ax, SMALL) / em_px(ax)
+        width_ems += _INDENT_EMS + text_width_px(row.aside, ax, SMALL) / em_px(ax)
     return width_ems
 
 
@@ -324,9 +324,9 @@ class _Painter:
         indent_ems = _INDENT_EMS * (row.kind == "item")
         self._write(texts, indent_ems, top + (height_ems - _sum_heights(texts)) / 2)
 
-        if row.frequency and layout.has_room_beside(row):
-            frequency = _Text([row.frequency], SMALL, colours.NOTES)
-            width_ems = self._zoom * layout.measure_line(row.frequency, SMALL, "normal")
+        if row.aside and layout.has_room_beside(row):
+            frequency = _Text([row.aside], SMALL, colours.NOTES)
+            width_ems = self._zoom * layout.measure_line(row.aside, SMALL, "normal")
             left = layout.label_ems - _PADDING_EMS - width_ems
             self._write([frequency], left, top + (height_ems - frequency.height_ems) / 2)
 

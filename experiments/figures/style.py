@@ -39,7 +39,7 @@ RC: dict[str, object] = {
     "grid.color": "#DDE1E4",
     "grid.linewidth": 0.6,
     "hatch.linewidth": 1.1,
-    # Embed TrueType fonts; publishers refuse those of Type 3.
+    # Embed TrueType fonts; publishers refuse those of Type 3. But see `has_cff_font`.
     "pdf.fonttype": 42,
     "svg.fonttype": "none",
     # A fixed salt makes the element ids in an SVG reproducible.

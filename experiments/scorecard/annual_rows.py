@@ -113,6 +113,9 @@ def write_level(value: Interval | None, amounts: AmountFormat) -> str:
 def _build_cell(choice: Choice, option: ComparedOption, amounts: AmountFormat) -> GridCell:
     metric = amounts.metric
     value = option.summary.estimate(metric)
+    if value and metric.unit_s and 0 < metric.unit_s * value.estimate < 60:
+        amounts = amounts._replace(unit="s")  # Nobody reads "0.52 min".
+
     cell = GridCell(option.name, write_level(value, amounts), mark=_mark(choice, option, metric))
     if value is None:
         return cell

@@ -1,6 +1,6 @@
 """Make the scorecard of a study from its estimates, its decision and its saved incidents."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import groupby
@@ -48,6 +48,8 @@ class ScorecardBuilder:
         decided: the metric of ``--decide``.
         slo: the verdicts on an SLO, if the user named one.
         proposal: the decision for the last point, if it is made already: "Make 3 changes".
+        remarks: lines that precede the other notes, such as the steps of a ``proposal``.
+        column_notes: by design, the notes that replace the list of its settings.
         rows: the metrics and faults that the user chose in place of the usual rows.
         text_rows: those of `TEXT_ROWS` that are shown if they have any content.
     """
@@ -60,6 +62,8 @@ class ScorecardBuilder:
     proposal: str = ""
     rows: Sequence[Metric | ComparedFault] = ()
     text_rows: Collection[str] = TEXT_ROWS
+    remarks: Sequence[str] = ()
+    column_notes: Mapping[str, Sequence[str]] = frozendict()
 
     @classmethod
     def of(
@@ -93,7 +97,7 @@ class ScorecardBuilder:
         return Scorecard(
             headline=self._headline.text,
             grid=grid,
-            notes=list(self._list_notes()),
+            notes=[*self.remarks, *self._list_notes()],
             legend=self._write_legend(grid),
             source=" ".join([self._describe_inputs(), *warnings[:1]]),
             inputs=self._describe_inputs(),
@@ -183,9 +187,13 @@ class ScorecardBuilder:
         notes = ["today"] if option.is_current and has_rivals else []
         if option.is_hypothetical:
             notes.append("no such option")
+        if option.is_forbidden:
+            notes.append("ruled out by keep")
 
         inputs = self.points.inputs
-        if inputs and not option.values:
+        if option.name in self.column_notes:
+            notes += self.column_notes[option.name]
+        elif inputs and not option.values:
             settings = list_settings(inputs[reference.name].design, inputs[option.name].design)
             is_news = len(settings) <= MAX_SETTINGS and settings != [self.names.label(option)]
             notes += settings if is_news else []

@@ -7,10 +7,12 @@ from sengu.experiments.assessment.verdict.outcome_wording import describe_placem
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.outcomes.clauses import build_label, list_stores_by_master, template_of
+from sengu.experiments.outcomes.failure_modes import resolve_faults
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.phrases import join_words
-from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.experiments.text.estimates.assumed_rates import TARGET_LABELS
@@ -36,7 +38,8 @@ _LENGTHS_S: Final = {
     90: "a minute",
     2700: "minutes",
     5400: "an hour",
-    86_400: "hours",
+    64_800: "hours",
+    129_600: "a day",
 }
 """The words for a median duration below each limit."""
 
@@ -97,8 +100,11 @@ def _name_role(fault: Fault, design: DesignSpec) -> str:
     return f"{owners} {hit[0].system.leader}"
 
 
-def name_item(cause: str, target: str, inputs: StudyPoint | None) -> str:
-    """Name an entry of the profile, or one of its targets: ``a host pauses for seconds``."""
+def name_item(cause: str, target: str, inputs: StudyPoint | None, per_year: float = 0.0) -> str:
+    """Name an entry of the profile, or one of its targets: ``a host pauses for seconds``.
+
+    If its rate ``per_year`` is not that of the single fault, the name says what it counts.
+    """
     if inputs and cause in inputs.profile.planned:
         return f"planned work on {target.replace('@', ' on ')}" if target else "planned work"
     if inputs is None or cause not in inputs.profile.faults:
@@ -106,11 +112,24 @@ def name_item(cause: str, target: str, inputs: StudyPoint | None) -> str:
 
     # A length is as exact as it must be to distinguish the profile's entries.
     faults = inputs.profile.faults
-    for detail in range(3):
+    is_part = bool(per_year) and _is_part(faults[cause], target, inputs, per_year)
+    for detail in range(is_part, 3):
         names = [_describe_entry(each, "", inputs.design, detail) for each in faults.values()]
         if names.count(_describe_entry(faults[cause], "", inputs.design, detail)) == 1:
             break
-    return _describe_entry(faults[cause], target, inputs.design, detail)
+
+    name = _describe_entry(faults[cause], target, inputs.design, detail)
+    return f"{name} ({cause})" if is_part and faults[cause].lasts is None else name
+
+
+def _is_part(entry: FaultSpec, target: str, inputs: StudyPoint, per_year: float) -> bool:
+    """Return whether the one target of an item has another frequency as a single fault."""
+    faults = [each for each in resolve_faults(entry, inputs.design) if target in ("", each.target)]
+    if len(faults) != 1:
+        return False
+
+    whole = FaultRates(inputs.design, inputs.profile).per_year(faults[0])
+    return bool(whole) and format_rate(whole) != format_rate(per_year)
 
 
 def _describe_entry(fault: FaultSpec, target: str, design: DesignSpec, detail: int) -> str:
@@ -120,7 +139,9 @@ def _describe_entry(fault: FaultSpec, target: str, design: DesignSpec, detail: i
     median_s = fault.lasts.quantile(0.5) if fault.lasts else None
     is_plain = fault.fault in ("down", "cut") and (median_s or _BRIEF_S) >= _BRIEF_S and not detail
     is_site = fault.on == "sites" or (target or next(iter(fault.on), "")) in design.sites
-    if fault.fault == "down" and (is_site or (median_s and not is_plain)):
+    if fault.fault == "down" and is_site:
+        template = "{} is lost"
+    elif fault.fault == "down" and median_s and not is_plain:
         template = "{} goes down"
     elif fault.fault == "cut" and target in design.sites:
         template = "{} is cut off"

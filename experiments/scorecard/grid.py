@@ -80,6 +80,7 @@ class GridRow(NamedTuple):
         fault, placement: for an incident, its names in the rows of `sengu.faults`.
         is_failover: whether the reference replaces a master in that incident.
         period: the words after the label of a total, where no heading says "an average year".
+        note: for the rest of a total, the fault that makes most of it.
     """
 
     label: str
@@ -92,6 +93,12 @@ class GridRow(NamedTuple):
     placement: str = ""
     is_failover: bool = False
     period: str = ""
+    note: str = ""
+
+    @property
+    def aside(self) -> str:
+        """The small text beside its label."""
+        return self.frequency or self.note
 
     @property
     def scale(self) -> float:

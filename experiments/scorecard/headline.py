@@ -1,7 +1,8 @@
 """The headline of a scorecard: the decision and its main reason, in one line.
 
 It names only metrics that its figure or table may show, and quotes the numbers of their cells. A
-value that the real program lacks is never chosen, and a tie never says "Change".
+value that the real program lacks or ``keep`` forbids is never chosen, and a tie never says
+"Change".
 """
 
 from collections.abc import Iterator, Sequence
@@ -68,7 +69,7 @@ class HeadlineWriter:
     def write(self) -> Headline:
         """Return the headline of the first case that applies."""
         main = self._main
-        real = [option for option in main.options if not option.is_hypothetical]
+        real = [option for option in main.options if option.is_eligible]
         if len(main.options) == 1:
             return self._describe_design()
         if self.conclusion.outcome == "depends":
@@ -86,18 +87,23 @@ class HeadlineWriter:
 
         step = main.steps.get(main.leader.name)
         if step and (main.reference.is_current or _list_deciding(step.gains)):
-            return self._justify(self._decide(main.leader), main.leader)
+            verdict = self._decide(main.leader)
+            headline = self._justify(verdict, main.leader)
+            if headline is None:
+                text = f"{verdict}: it does less harm in an average year"
+                headline = Headline(text, main.leader, step)
+            return self._add_rejected(headline)
         return self._defend(main.leader)
 
     def propose(self, verdict: str) -> Headline:
         """Return the headline of a decision for the last option."""
         last = self._main.options[-1]
-        headline = self._justify(verdict, last, names_risk=True)
-        if headline.text == verdict:
-            return headline._replace(
-                text=f"{verdict} against single faults; annual figures are tied"
-            )
-        return headline
+        step = self._main.steps[last.name]
+        if headline := self._justify(verdict, last, names_risk=True):
+            return headline
+        if _list_deciding(step.gains):  # The figure does not show that metric.
+            return Headline(f"{verdict}: they do less harm in an average year", last, step)
+        return Headline(f"{verdict} against single faults{self._describe_tie(step)}", last, step)
 
     # The cases
 
@@ -129,9 +135,13 @@ class HeadlineWriter:
         return Headline(f"No {self._name_subject()} clearly changes {self._name_shown()}")
 
     def _describe_fixed(self, real: Sequence[ComparedOption]) -> Headline:
-        """Say what the values that no real program offers would do."""
+        """Say what the values that no real program offers, or that ``keep`` forbids, would do."""
         options = self._main.options
-        if not options[0].values:
+        if any(option.is_forbidden for option in options):
+            subject = join_words([self.names.name_setting(key) for key in self.points.kept])
+            level = f" at {self.names.name(real[0])}" if real else ""
+            opening = f"a constraint keeps {subject}{level}"
+        elif not options[0].values:
             opening = f"Only {self.names.name(real[0])} can be built"
         elif real:
             values = real[0].values
@@ -178,11 +188,11 @@ class HeadlineWriter:
 
     def _justify(
         self, verdict: str, leader: ComparedOption, *, names_risk: bool = False
-    ) -> Headline:
+    ) -> Headline | None:
         """Add the main gain and the main cost of an option to the decision for it.
 
         The gain is one that the runner-up lacks, if there is such a gain. With ``names_risk``, a
-        lower split-brain risk is stated too.
+        lower split-brain risk is stated too. Returns None if neither is shown.
         """
         step = self._main.steps[leader.name]
         gains = _list_deciding(step.gains)
@@ -195,19 +205,65 @@ class HeadlineWriter:
         if cost is None and _list_deciding(step.costs):  # The figure does not show that metric.
             return Headline(f"{verdict}, in a trade-off", leader, step)
         if gain is None:
-            text = f"{verdict}, although {cost.text}" if cost else verdict
-            return Headline(text, leader, step, cost.reasons if cost else ())
+            return cost and Headline(f"{verdict}, although {cost.text}", leader, step, cost.reasons)
 
-        text = f"{verdict}: {self._give_reason(step, gain)}"
-        reasons = [gain]
         risk = next((each for each in step.gains if each.metric == SPLIT_BRAIN_RISK), None)
-        if names_risk and risk and gain.metric != SPLIT_BRAIN_RISK:
+        if not names_risk or gain.metric == SPLIT_BRAIN_RISK:
+            risk = None
+
+        text = f"{verdict}: {self._give_reason(step, gain, with_period=bool(risk or not cost))}"
+        reasons = [gain]
+        if risk:
             text += f", and {self._state_lower_risk(step, risk)}"
             reasons.append(risk)
         if cost:
-            text = f"{text.removesuffix(' a year')}, but {cost.text}"
+            text += f", but {cost.text}"
             reasons += cost.reasons
         return Headline(text, leader, step, reasons)
+
+    def _add_rejected(self, headline: Headline) -> Headline:
+        """Say why an option with a better year is not chosen, if there is one."""
+        unsafe = self._main.advice.unsafe if self._main.advice else ()
+        for step in self._main.rivals:
+            is_ahead = _list_deciding(step.gains) and not _list_deciding(step.costs)
+            if is_ahead and step.end.name in unsafe and (loss := self._name_loss(step)):
+                rival = self.names.name(step.end)
+                return headline._replace(text=f"{headline.text}; {rival} does better, but {loss}")
+        return headline
+
+    def _name_loss(self, step: OptionStep) -> str:
+        """Say what the end of a step does not survive, after its name; empty if nothing."""
+        lost = self._list_lost(step) or [each.name for each in step.fatal if each.kind == "site"]
+        if lost and self._is_failover(step, lost):
+            return "has no failover"
+        if lost:
+            return f"does not survive the loss of {lost[0]}"
+        return "loses the second failover" if _list_lost_later(step) else ""
+
+    def _describe_tie(self, step: OptionStep) -> str:
+        """Return the suffix of an argument from single faults, if the year decides nothing."""
+        if _list_deciding(step.changes):
+            return ""
+
+        advice = self._main.advice
+        pairs = [(step.start.name, step.end.name), (step.end.name, step.start.name)]
+        is_rough = advice is not None and any(advice.possible.get(pair) for pair in pairs)
+        return f"; annual figures are {'too rough' if is_rough else 'tied'}"
+
+    def _find_close_call(self, leader: ComparedOption) -> OptionStep | None:
+        """Return the step to a safe rival with less harm, whose large gain is not significant."""
+        advice = self._main.advice
+        if advice is None:
+            return None
+
+        for step in sorted(self._main.rivals, key=lambda each: weigh_summary(each.end.summary)):
+            rival = step.end
+            gains = set(advice.possible.get((rival.name, leader.name), ()))
+            is_lower = weigh_summary(rival.summary) < weigh_summary(leader.summary)
+            is_open = rival.name not in advice.unsafe and not _list_deciding(step.changes)
+            if is_lower and is_open and not gains.isdisjoint(advice.evidence.counted):
+                return step
+        return None
 
     def _state_lower_risk(self, step: OptionStep, risk: Change) -> str:
         if len(self.conclusion.choices) > 1:
@@ -218,11 +274,15 @@ class HeadlineWriter:
         """Argue for an option against its nearest rival that differs clearly, or state the tie."""
         main = self._main
         verdict = self._decide(leader)
+        nearest = main.rivals[0]
+        if not _list_deciding(nearest.gains) and (step := self._find_close_call(leader)):
+            doubt = f"{self.names.name(step.end)} may be better, but it is too close to call"
+            return Headline(f"{verdict} for now: {doubt}", leader, step)
+
         for step in main.rivals:
             if headline := self._refute(verdict, step):
                 return headline
 
-        nearest = main.rivals[0]
         if _list_deciding(nearest.gains):
             return Headline(f"{verdict}, in a trade-off", leader, nearest)
 
@@ -234,9 +294,9 @@ class HeadlineWriter:
 
         if lesser := self._describe_lesser_difference(verdict):
             return lesser
-        if main.outcome != "tie":
-            return Headline(verdict, leader, nearest)
-        tie = f"no {'value' if leader.values else 'design'} is clearly better"
+
+        other = "" if main.outcome == "tie" else "other "
+        tie = f"no {other}{'value' if leader.values else 'design'} is clearly better"
         return Headline(f"{verdict}: {tie}", leader, nearest)
 
     def _describe_shared_weakness(self) -> Headline | None:
@@ -251,23 +311,26 @@ class HeadlineWriter:
         lost = self._list_lost(step) or self._list_lost_sites(step)
 
         if cost := self._select(_list_deciding(step.costs)):
-            text = f"{verdict}: with {rival}, {self._give_reason(step, cost)}"
+            sequel = ""
+            reasons = [cost]
             if lost and not self.points.compared:
-                text = f"{text.removesuffix(' a year')}, and {self._state_loss(step, lost)}"
+                sequel = f", and {self._state_loss(step, lost)}"
             elif gain and not lost:
-                text = f"{text.removesuffix(' a year')}, although {_state_direction(gain)}"
-                return Headline(text, leader, step, [cost, gain])
-            return Headline(text, leader, step, [cost])
+                sequel = f", although {_state_direction(gain)}"
+                reasons.append(gain)
+
+            reason = self._give_reason(step, cost, with_period=not sequel)
+            return Headline(f"{verdict}: with {rival}, {reason}{sequel}", leader, step, reasons)
         if not lost:
             return self._refute_later_loss(verdict, step, gain)
 
         is_failover = self._is_failover(step, lost)
         if gain is None:
             loss = "has no failover" if is_failover else f"does not survive the loss of {lost[0]}"
-            return Headline(f"{verdict}: {rival} {loss}", leader, step)
+            return Headline(f"{verdict}: {rival} {loss}{self._describe_tie(step)}", leader, step)
 
         aim = "for automatic failover" if is_failover else f"to survive the loss of {lost[0]}"
-        text = f"{verdict} {aim}; {rival} would {self._predict(gain).removesuffix(' a year')}"
+        text = f"{verdict} {aim}; {rival} would {self._predict(gain, with_period=False)}"
         return Headline(text, leader, step, [gain])
 
     def _refute_later_loss(
@@ -279,7 +342,8 @@ class HeadlineWriter:
 
         rival = self.names.name(step.end)
         if gain is None:
-            return Headline(f"{verdict}: {rival} loses the second failover", step.start, step)
+            text = f"{verdict}: {rival} loses the second failover{self._describe_tie(step)}"
+            return Headline(text, step.start, step)
         text = f"{verdict} for the second failover; {rival} would {self._predict(gain)}"
         return Headline(text, step.start, step, [gain])
 
@@ -293,7 +357,8 @@ class HeadlineWriter:
             rival = self.names.name(step.end)
             levels = _join_levels(_write_seconds(before_s), _write_seconds(after_s))
             verb = "only shortens" if after_s < before_s else "lengthens"
-            return Headline(f"{verdict}: {rival} {verb} {noun} {levels}", step.start, step)
+            text = f"{verdict}: {rival} {verb} {noun} {levels}{self._describe_tie(step)}"
+            return Headline(text, step.start, step)
 
         for step in rivals:
             change = next((each for each in step.gains if each.metric in self.shown), None)
@@ -398,15 +463,16 @@ class HeadlineWriter:
                 noun = "a failover" if before.promotes_replica else "an outage"
                 yield after.wait_s, before.wait_s, noun
 
-    def _predict(self, change: Change) -> str:
+    def _predict(self, change: Change, *, with_period: bool = True) -> str:
         """Describe a change after "would": ``cut downtime from 38 to 27 min a year``."""
         verb = "raise" if change.is_rise else "cut"
-        return f"{verb} {_name_metric(change.metric)} {self._write_levels(change)}".rstrip()
+        levels = self._write_levels(change, with_period=with_period)
+        return f"{verb} {_name_metric(change.metric)} {levels}".rstrip()
 
-    def _give_reason(self, step: OptionStep, change: Change) -> str:
+    def _give_reason(self, step: OptionStep, change: Change, *, with_period: bool) -> str:
         """Quote a change; under several conditions, its levels differ, so say where it holds."""
         if len(self.conclusion.choices) == 1:
-            return self._quote(change)
+            return self._quote(change, with_period=with_period)
 
         everywhere = " at every rate" if self._main.rates else " under every profile"
         return _compare(change) + (self._name_scope(step, change) or everywhere)
@@ -420,19 +486,24 @@ class HeadlineWriter:
                 return f" {self.names.name_condition(self._main)}"
         return ""
 
-    def _quote(self, change: Change) -> str:
+    def _quote(self, change: Change, *, with_period: bool = True) -> str:
         """Describe a change: ``downtime falls from 21 to 11 min a year``."""
-        return f"{_state_direction(change)} {self._write_levels(change)}".rstrip()
+        levels = self._write_levels(change, with_period=with_period)
+        return f"{_state_direction(change)} {levels}".rstrip()
 
-    def _write_levels(self, change: Change) -> str:
+    def _write_levels(self, change: Change, *, with_period: bool) -> str:
         """Write ``from 21 to 11 min a year``; empty unless both levels are estimates."""
         values = change.before, change.after
         if any(value is None or value.is_undersampled for value in values):
             return ""
 
         amounts = fit_format(self._main, change.metric)._replace(has_one_unit=False)
-        period = " a year" if change.metric.is_per_year and _is_quotable(change.after) else ""
-        return _join_levels(*(write_level(value, amounts) for value in values)) + period
+        text = _join_levels(*(write_level(value, amounts) for value in values))
+        if with_period and change.metric.is_per_year and _is_quotable(change.after):
+            text += " a year"
+
+        is_rough = any(value and value.estimate and value.is_rough for value in values)
+        return f"{text} (rough)" if is_rough else text
 
     def _name_subject(self) -> str:
         """Name what is chosen, without an article: ``quorum``, ``design``."""

@@ -72,9 +72,7 @@ def _render_label(row: GridRow) -> str:
     if row.kind == "item":
         style += " padding-left: 1.6em;"
 
-    frequency = (
-        f' <small style="{_BOUNDS}">({escape(row.frequency)})</small>' if row.frequency else ""
-    )
+    frequency = f' <small style="{_BOUNDS}">({escape(row.aside)})</small>' if row.aside else ""
     return f'<th scope="row" style="{style}">{escape(row.label)}{frequency}</th>'
 
 

@@ -4,7 +4,12 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
-from sengu.experiments.estimate.conclusion.items import AnnualItem, itemise, read_total
+from sengu.experiments.estimate.conclusion.items import (
+    AnnualItem,
+    find_main_rest,
+    itemise,
+    read_total,
+)
 from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.amounts import AmountFormat
@@ -42,20 +47,50 @@ def build_item_rows(
         part_of = amounts.metric.number
         return GridRow(capitalise_first(label), cells, "item", frequency=frequency, part_of=part_of)
 
+    shown = []
     for item in items:
         owners = [o.summary for o, amount in zip(options, item.amounts, strict=True) if amount]
         inputs = filter(None, map(points.find_inputs, owners))
         widest = max(inputs, key=lambda each: len(each.design.sites), default=None)
-        label = name_item(item.cause, item.target, widest)
-        yield build_row(label, item.amounts, format_rate(item.per_year) if item.per_year else "")
+        label = name_item(item.cause, item.target, widest, item.per_year)
+        row = build_row(label, item.amounts, format_rate(item.per_year) if item.per_year else "")
+        if _is_visible(item.amounts, amounts):
+            shown.append(item)
+            yield row
 
     rests: list[float | None] = []
     for column, option in enumerate(options):
         total = read_total(option, amounts.metric)
-        named = sum(item.amounts[column] or 0.0 for item in items)
+        named = sum(item.amounts[column] or 0.0 for item in shown)
         rests.append(None if total is None else max(0.0, total - named))
-    if items:
-        yield build_row("All other faults", rests)
+    if shown and _is_visible(rests, amounts):
+        note = _name_main_rest(points, options, shown, rests, amounts.metric)
+        yield build_row("All other faults", rests)._replace(note=note)
+
+
+def _is_visible(values: Sequence[float | None], amounts: AmountFormat) -> bool:
+    """Return whether any cell of an item would show more than zero."""
+    digits = 0 if amounts.unit == "s" else 1
+    return any(round(value * amounts.factor, digits) for value in values if value)
+
+
+def _name_main_rest(
+    points: SweptPoints,
+    options: Sequence[ComparedOption],
+    items: Sequence[AnnualItem],
+    rests: Sequence[float | None],
+    metric: Metric,
+) -> str:
+    """Name the fault that makes most of the rest, in the columns whose largest item that is."""
+    largest = [
+        column
+        for column, rest in enumerate(rests)
+        if rest and all(rest > (item.amounts[column] or 0.0) for item in items)
+    ]
+    faults = {find_main_rest(points, options[column], metric, items) for column in largest}
+    if len(faults) != 1 or (fault := faults.pop()) is None:
+        return ""
+    return f"mostly: {name_item(*fault, points.find_inputs(options[largest[0]].summary))}"
 
 
 def _build_cell(option: ComparedOption, value: float | None, amounts: AmountFormat) -> GridCell:

@@ -53,7 +53,7 @@ def _turn(grid: Grid) -> compact_table.CompactTable:
 
 
 def _write_label(row: GridRow) -> str:
-    label = f"{row.label} ({row.frequency})" if row.frequency else row.label
+    label = f"{row.label} ({row.aside})" if row.aside else row.label
     return f"- {label}" if row.kind == "item" else label
 
 

@@ -75,6 +75,8 @@ class AnnualShare(NamedTuple):
         harm = self.group.harm
         metric = METRIC_OF_HARM[harm]
         amount = formatter_for(metric)(self.amounts[harm])
+        if harm == "split brain" and not self.group.is_severe:  # The risk does not count these.
+            return f"{amount} a year, in {self.group.noun}"
         return f"{amount} {'' if metric.is_count else 'of '}{metric.name} a year"
 
     @property

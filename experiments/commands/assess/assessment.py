@@ -35,7 +35,11 @@ from sengu.experiments.text.advice.before_after import Outlook
 from sengu.experiments.text.advice.proposals import describe_steps
 from sengu.experiments.workers.command_scope import share_workers
 from sengu.models.base.unlisted import unlisted
-lazy from sengu.experiments.commands.assess.steps_scorecard import compare_steps, score_steps
+lazy from sengu.experiments.commands.assess.steps_scorecard import (
+    compare_steps,
+    name_plan,
+    score_steps,
+)
 lazy from sengu.experiments.commands.base.studies import build_execution
 lazy from sengu.experiments.commands.faults.answer import Faults
 lazy from sengu.experiments.commands.faults.search.preview import Preview
@@ -146,7 +150,7 @@ class Assessment(Answer):
             with share_workers():
                 result = compare_steps(self.design.name, self.plan, evaluators, execution)
         slo = Results(result, slo=self.request.slo).slo_results
-        return score_steps(self.plan, result, slo), result
+        return name_plan(score_steps(self.plan, result, slo), self.design.name, self.plan), result
 
     @property
     def frame(self) -> pd.DataFrame:

@@ -1,6 +1,6 @@
 """The scorecard of a plan: today's design, the plan without purchases, and all steps."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 from typing import NamedTuple
@@ -17,13 +17,14 @@ from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.context import StudyContext
 from sengu.experiments.estimate.result import StudyResult
-from sengu.experiments.phrases import pluralise
+from sengu.experiments.phrases import join_first, name_steps, pluralise
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, Metric
 from sengu.experiments.results.summary import Point
 from sengu.experiments.scorecard.building import ScorecardBuilder
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import DEFAULT_YEARS, Study, StudyPoint
+from sengu.models.assembly.design.constraints import ConstraintsSpec
 
 
 class _Column(NamedTuple):
@@ -95,3 +96,33 @@ def score_steps(
     if plan.steps:
         builder = replace(builder, proposal=f"Make {pluralise(len(plan.steps), 'change')}")
     return builder
+
+
+def name_plan(builder: ScorecardBuilder, name: str, plan: AdvicePlan) -> ScorecardBuilder:
+    """Add the steps and the constraints of the design called ``name``, for a slide on its own."""
+    if not plan.steps:
+        return builder
+
+    edits = [" + ".join(dict.fromkeys(step.remedy.change.edits)) for step in plan.steps]
+    numbered = [f"({number}) {edit}" for number, edit in enumerate(edits, 1)]
+    remarks = [f"Steps: {', '.join(numbered)}" if edits[1:] else f"Step: {edits[0]}"]
+
+    constraints = builder.points.inputs[name].design.constraints
+    if limits := list(_list_limits(constraints)) if constraints else []:
+        remarks.append(f"Constraints: {'; '.join(limits)}")
+
+    *free, final = _list_changed_columns(name, plan)
+    notes: dict[str, list[str]] = {final.name: []}
+    if plan.free and plan.free.omitted:
+        notes[free[0].name] = [f"without {name_steps(plan.free.omitted)}"]
+    return replace(builder, remarks=remarks, column_notes=notes)
+
+
+def _list_limits(constraints: ConstraintsSpec) -> Iterator[str]:
+    for noun, limit in (("new host", constraints.new_hosts), ("new site", constraints.new_sites)):
+        if limit is not None:
+            yield f"at most {pluralise(limit, noun)}" if limit else f"no {noun}"
+    if not constraints.power_control:
+        yield "no power control"
+    if constraints.keep:
+        yield f"keep {join_first(constraints.keep)}"

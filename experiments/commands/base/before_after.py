@@ -218,7 +218,8 @@ def _find_grown_harm(row: Row) -> FaultEffect:
         if before:
             grown = compare_results(before, trials, WIDE).worse
             harms = [HARMS[quantity] for quantity in grown if quantity in HARMS]
-        effects += [FaultEffect(trials, placement, harm, before=before) for harm in harms or [None]]
+        effect = FaultEffect(trials, placement, harm=None, before=before)
+        effects += [effect._replace(harm=harm) for harm in harms] or [effect]
     return max(effects, key=lambda effect: (effect.ranked.gravity, effect.ranked.likelihood))
 
 

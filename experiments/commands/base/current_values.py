@@ -2,11 +2,13 @@
 
 from collections.abc import Sequence
 from math import isclose
+from typing import Final
 
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.errors import SpecError
+from sengu.models.base.spec.blocks import iter_blocks
 from sengu.sim.clock import parse_duration, to_seconds
 from sengu.sim.distributions import Exponential, Weibull
 from sengu.sim.distributions.text import describe_shape
@@ -17,13 +19,28 @@ lazy from sengu.sim.distributions import Distribution
 
 type _Inputs = tuple[DesignSpec, ProfileSpec]
 
+EFFECTIVE_VALUES: Final = {
+    "allow_stale": "allows_stale",
+    "group_replication_exit_state_action": "exit_state_action",
+    "max_stale": "max_stale_ns",
+    "raft_multiplier": "multiplier",
+    "repl_diskless_sync": "diskless",
+    "rpl_semi_sync_master_wait_point": "semi_sync",
+    "save": "save_rules",
+    "slave_net_timeout": "net_timeout_ns",
+    "suspicion_mult": "suspicion_multiplier",
+    "sync_binlog": "commits_per_sync",
+}
+"""The options whose default depends on the version, each with the property that has its value."""
+
 
 def find_current(
     design: Design, profile: Profile, variations: Sequence[Variation], settings: Sequence[str]
 ) -> dict[str, str]:
     """Return, by path, the first value or its name that changes neither design nor profile.
 
-    If there is none, an MTBF counts that is the profile's as printed: ``10y`` for 3650 days.
+    If there is none, the default of the program's version counts, or an MTBF that is the profile's
+    as printed: ``10y`` for 3650 days.
     """
 
     def load(*changes: str) -> _Inputs | None:
@@ -45,9 +62,36 @@ def find_current(
         rounded = [
             value for value, inputs in loaded.items() if inputs and _is_rounded(inputs, unchanged)
         ]
-        if matches := equal or rounded:
+        defaults = [
+            value for value, inputs in loaded.items() if inputs and _is_default(inputs, unchanged)
+        ]
+        if matches := equal or rounded or (defaults if len(defaults) == 1 else []):
             current[variation.path] = variation.name_value(matches[0])
     return current
+
+
+def _is_default(changed: _Inputs, unchanged: _Inputs) -> bool:
+    """Return whether an override only states the value that the program's version has anyway."""
+    old_blocks, new_blocks = (dict(iter_blocks(design)) for design, _ in (unchanged, changed))
+    if old_blocks.keys() != new_blocks.keys():
+        return False
+
+    pairs = [(block, new_blocks[path]) for path, block in old_blocks.items()]
+    stated = {
+        name
+        for old, new in pairs
+        for name, value in old
+        if value is None and getattr(new, name) is not None
+    }
+    if not stated or not stated <= EFFECTIVE_VALUES.keys():
+        return False
+
+    properties = [EFFECTIVE_VALUES[name] for name in stated]
+    return all(
+        getattr(old, name, None) == getattr(new, name, None)
+        for old, new in pairs
+        for name in properties
+    )
 
 
 def _drop_evidence(profile: ProfileSpec) -> ProfileSpec:

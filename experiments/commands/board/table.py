@@ -284,7 +284,7 @@ def parse_placement(fields: Json) -> Placement:
 
 def _make_finding_key(finding: Finding) -> str:
     """Return the key by which the page identifies a finding."""
-    return "/".join((finding.when, finding.harm, f"{finding.per_year:.2g}"))
+    return "/".join((finding.when, finding.harm, f"{finding.per_year or 0:.2g}"))
 
 
 def serialise_finding(finding: Finding, *, is_rated: bool = False) -> Json:

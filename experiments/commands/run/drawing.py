@@ -66,7 +66,7 @@ class DrawableStudy(YearTables):
             rows: for scorecard, its rows in order: metrics, faults as in :func:`inject`, "needs"
                 and "slo". A fault that was not tried yet is simulated. For timeline, the maximum
                 number of rows; by default eight.
-            labels: for scorecard, a new text for any column or row, by its label or its name.
+            labels: a new text for any swept value, or any column or row of a scorecard.
             intervals: for scorecard, draw the confidence intervals.
             title, xlabel, ylabel: replace the generated texts. ylabel is the heading above a panel;
                 it may list one for each.

@@ -33,7 +33,7 @@ from sengu.experiments.figures.captions import Captions
 from sengu.experiments.figures.cause_names import PartNames, name_causes, name_faults
 from sengu.experiments.figures.errors import NoRoom
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
-from sengu.experiments.figures.plot_options import UNEDITED, PlotOptions
+from sengu.experiments.figures.plot_options import PlotOptions
 from sengu.experiments.figures.plotted_sweep import PlottedSweep
 from sengu.experiments.figures.point_names import NamedPoint, explain_signs
 from sengu.experiments.figures.stored_study import StoredStudy
@@ -59,7 +59,7 @@ from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.precision import PRECISION_ESTIMATORS, Precision
 from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.text.estimates.comparison_table import confidence_levels
-from sengu.experiments.text.parameter_names import name_swept
+from sengu.experiments.text.parameter_names import name_swept, spell_value
 lazy from sengu.experiments.commands.base.fault_trials import try_faults
 lazy from sengu.experiments.commands.run.scorecard_edits import draw_scorecard
 lazy from sengu.experiments.estimate.analysis.breakdown import split_metric
@@ -120,11 +120,31 @@ def draw_figure(kind: str, result: StudyResult, options: PlotOptions, target: Pl
         headings=options.y_labels,
     )
 
+    if options.edits.labels and kind != "scorecard":
+        options = replace(options, renamed=_read_value_labels(result, options.edits.labels))
+
     study = StoredStudy(result, options)
     if kind in OF_WHOLE_YEARS:
         study = StoredStudy(replace(result, estimates=result.simulate_years()), options)
     ax = KINDS[kind].draw(study, replace(target, captions=captions))
     return cast("Figure", ax.get_figure(root=True))
+
+
+def _read_value_labels(result: StudyResult, labels: Mapping[str, str]) -> dict[str, str]:
+    """Return the new text of some swept values, by their labels; raises ArgumentError."""
+    known: dict[str, str] = {}
+    for design, values in SweptPoints.of(result).labels.items():
+        for label in values.values():
+            known[label] = label
+            known[spell_value(label)] = label
+            if len(values) == 1:
+                known[design] = label
+
+    for key in labels.keys() - known.keys():
+        choices = ", ".join(dict.fromkeys(known.values()))
+        hint = f"choose from {choices}" if known else "only a scorecard renames designs"
+        raise ArgumentError("labels", f"no swept value '{key}'; {hint}")
+    return {known[key]: text for key, text in labels.items()}
 
 
 def _resolve_metric(study: StoredStudy) -> Metric:
@@ -142,7 +162,12 @@ def choose_default_figure(result: StudyResult, options: PlotOptions) -> tuple[st
 
     That is the scorecard, unless it has too many columns, or an option asks for panels.
     """
-    if options.edits != UNEDITED:
+    # Only a scorecard has rows and intervals, or can rename designs.
+    if (
+        options.edits.rows
+        or options.edits.intervals
+        or (options.edits.labels and not result.swept_values)
+    ):
         return "scorecard", options
     if len(result.document["points"]) == 1 and not result.swept_values:
         return "ccdf", options
@@ -616,6 +641,8 @@ def _offer(*metrics: Metric, meaning: str = "the metric") -> FigureOption:
     return FigureOption(meaning, [metric.word for metric in metrics])
 
 
+_LABELS: Final = {"labels": FigureOption("a new text for any swept value; only in Python")}
+
 _INCIDENT: Final = {
     "incident": FigureOption("the incident to draw"),
     "rows": FigureOption("the maximum number of rows; by default eight"),
@@ -635,7 +662,7 @@ KINDS: Final[Mapping[str, FigureKind]] = {
     "nines": FigureKind(
         "downtime, split-brain risk and lost writes of each design or point",
         _draw_nines,
-        {"metric": FigureOption("up to four of a curve's metrics, a panel for each")},
+        {"metric": FigureOption("up to four of a curve's metrics, a panel for each"), **_LABELS},
         lacks={"xlabel": "has no x-axis to label"},
     ),
     "differences": FigureKind(
@@ -645,7 +672,7 @@ KINDS: Final[Mapping[str, FigureKind]] = {
     ),
     "ccdf": FigureKind("the distribution of yearly downtime", _draw_ccdf),
     "distributions": FigureKind(
-        "each swept distribution, beside the range of its years", _draw_distributions
+        "each swept distribution, beside the range of its years", _draw_distributions, _LABELS
     ),
     "waterfall": FigureKind(
         "downtime, split brain or lost writes, divided into its largest parts",
@@ -672,12 +699,18 @@ KINDS: Final[Mapping[str, FigureKind]] = {
             "note": FigureOption("a remark below the title"),
             "legend": FigureOption("a label for each line; False removes the legend"),
             "xticklabels": FigureOption("a label for each swept value, in the order of the sweep"),
+            **_LABELS,
         },
     ),
     "heat": FigureKind(
         "a metric over two parameters of a sweep",
         _draw_heat,
-        {"metric": FigureOption("one of a curve's metrics; by default the one that differs most")},
+        {
+            "metric": FigureOption(
+                "one of a curve's metrics; by default the one that differs most"
+            ),
+            **_LABELS,
+        },
     ),
     "pareto": FigureKind(
         "downtime against split brain, its risk or another metric",

@@ -75,6 +75,27 @@ def itemise(
     return [_spread_over(item, ordered, options) for item in items]
 
 
+def find_main_rest(
+    points: SweptPoints, option: ComparedOption, metric: Metric, named: Sequence[AnnualItem]
+) -> tuple[str, str] | None:
+    """Return the entry and the target that make most of a total beyond its ``named`` items.
+
+    The target is empty if only the whole entry does. Returns None if no entry does.
+    """
+    parts = {
+        (cause, target): amount
+        for cause, targets in _split(points, option.summary, metric).items()
+        for target, amount in targets.items()
+        if not any(item.cause == cause and item.target in ("", target) for item in named)
+    }
+    by_entry = defaultdict[tuple[str, str], float](float)
+    for (cause, _), amount in parts.items():
+        by_entry[cause, ""] += amount
+
+    half = sum(parts.values()) / 2
+    return next((key for key, amount in (*parts.items(), *by_entry.items()) if amount > half), None)
+
+
 def read_total(option: ComparedOption, metric: Metric) -> float | None:
     """Return the estimate that items add up to; None if there is only a bound."""
     total = option.summary.estimate(metric)

@@ -93,7 +93,7 @@ def _recommend(
     Only a clear gain is a reason to leave today's option. Without that, the least harmful safe
     option takes its place, so that the order of the values decides nothing.
     """
-    real = [option for option in options if option.summary.runs and not option.is_hypothetical]
+    real = [option for option in options if option.summary.runs and option.is_eligible]
     if len(real) < 2 or points.varies_only_rates or points.all_lose_a_failover:
         return None
 

@@ -36,6 +36,7 @@ class ComparedOption:
         values: the labels of its swept values, without those of its condition; empty for a design.
         is_current: whether it is the first design, or has the values of the unchanged one.
         is_hypothetical: whether it differs from the others in a value that no real program offers.
+        is_forbidden: whether it changes a setting that the design's ``keep`` protects.
         fatal_hosts: the hosts after whose death users stay down.
         later_fatal_hosts: those after whose death they do so only after a failover.
         leaves_users_down: whether another option survives one of the first deaths.
@@ -45,6 +46,7 @@ class ComparedOption:
     values: Mapping[str, str] = field(default_factory=dict)
     is_current: bool = False
     is_hypothetical: bool = False
+    is_forbidden: bool = False
     fatal_hosts: Sequence[str] = ()
     later_fatal_hosts: Sequence[str] = ()
     leaves_users_down: bool = False
@@ -53,6 +55,11 @@ class ComparedOption:
     def name(self) -> str:
         """Its name in the study."""
         return self.summary.design
+
+    @property
+    def is_eligible(self) -> bool:
+        """Whether the real programs offer it, and the constraints allow it."""
+        return not (self.is_hypothetical or self.is_forbidden)
 
     @property
     def key(self) -> object:

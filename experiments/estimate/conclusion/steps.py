@@ -51,6 +51,9 @@ def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Co
             values=values,
             is_current=is_current,
             is_hypothetical=is_hypothetical,
+            is_forbidden=any(
+                summary.swept_values[key] != points.current.get(key) for key in points.kept
+            ),
             fatal_hosts=points.outages.list_fatal_hosts(name) if points.outages else (),
             later_fatal_hosts=later_fatal_hosts.get(name, ()),
             leaves_users_down=points.leaves_users_down(name),

@@ -4,13 +4,16 @@ from pathlib import Path
 
 import matplotlib
 import pytest
+from fontTools.fontBuilder import FontBuilder
+from fontTools.pens.t2CharStringPen import T2CharStringPen
+from matplotlib.figure import Figure
 from matplotlib.font_manager import findSystemFonts, fontManager
 from PIL import Image
 
 import sengu
 from sengu.experiments.figures.fonts import choose_fonts
 from sengu.experiments.figures.labels import set_heading
-from sengu.experiments.figures.picture import new_figure
+from sengu.experiments.figures.picture import new_figure, save
 from sengu.experiments.figures.size import DOCUMENT
 from sengu.experiments.figures.style import FONT, figure_style
 from tests.support.figure_texts import list_texts, require_readable
@@ -96,3 +99,37 @@ def test_save_passes_its_options_to_savefig(tmp_path):
         assert image.info["Author"] == "me" and "Software" not in image.info
     with pytest.raises(ValueError, match="the suffix decides the format"):
         picture.save(tmp_path / "b.png", format="pdf")
+
+
+def write_opentype_font(path):
+    """Write a font with PostScript outlines, in which the letter "a" is a triangle."""
+    pen = T2CharStringPen(600, None)
+    pen.moveTo((0, 0))
+    pen.lineTo((500, 0))
+    pen.lineTo((250, 500))
+    pen.closePath()
+    glyphs = dict.fromkeys([".notdef", "a"], pen.getCharString())
+
+    builder = FontBuilder(1000, isTTF=False)
+    builder.setupGlyphOrder(list(glyphs))
+    builder.setupCharacterMap({ord("a"): "a"})
+    builder.setupCFF("Triangles", {"FullName": "Triangles"}, glyphs, {})
+    builder.setupHorizontalMetrics(dict.fromkeys(glyphs, (600, 0)))
+    builder.setupHorizontalHeader(ascent=800, descent=-200)
+    builder.setupNameTable({"familyName": "Triangles", "styleName": "Regular"})
+    builder.setupOS2()
+    builder.setupPost()
+    builder.save(path)
+
+
+def test_a_pdf_does_not_pass_an_opentype_font_off_as_truetype(tmp_path, monkeypatch):
+    """Ghostscript would garble every label in Noto Sans CJK."""
+    write_opentype_font(tmp_path / "triangles.otf")
+    monkeypatch.delenv("MPL_IGNORE_SYSTEM_FONTS")
+    monkeypatch.setattr(fontManager, "ttflist", list(fontManager.ttflist))
+    fontManager.addfont(tmp_path / "triangles.otf")
+
+    figure = Figure()
+    figure.text(0.5, 0.5, "a", family="Triangles")
+    content = save(figure, tmp_path / "figure.pdf").read_bytes()
+    assert b"/Type3" in content and b"/CIDFontType2" not in content

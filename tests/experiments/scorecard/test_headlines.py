@@ -70,7 +70,10 @@ def list_chosen(scorecard):
 def test_a_trade_off_is_led_by_the_design_that_still_fails_over(rows, metrics, gain):
     """A design that raises the downtime would be said to cut it, or no failover be advised."""
     sweep = build(rows)
-    assert title_of_sweep(sweep, metrics) == f"Choose “third site”: {gain}, but downtime rises"
+    assert title_of_sweep(sweep, metrics) == (
+        f"Choose “third site”: {gain}, but downtime rises; "
+        "“quorum 3” does better, but has no failover"
+    )
     assert (conclude(sweep).best, conclude(sweep).outcome) == (None, "trade-off")
 
 
@@ -94,7 +97,10 @@ def test_a_regression_is_never_called_better():
             "Keep “quorum 3”: with “today”, the split-brain risk rises from none seen to 12 %, "
             "although downtime falls",
         ),
-        ({"today": TODAY, "quorum 3": TODAY}, "Keep “today”: “quorum 3” has no failover"),
+        (
+            {"today": TODAY, "quorum 3": TODAY},
+            "Keep “today”: “quorum 3” has no failover; annual figures are tied",
+        ),
         (
             {"today": TODAY, "quorum 3": (22, *TODAY[1:])},
             "Keep “today”: with “quorum 3”, downtime rises from 14 to 22 min, "
@@ -159,7 +165,8 @@ def test_a_tie_names_the_value_that_shortens_an_incident_most():
     sweep = build_intervals(13, 18, 28)
     scorecard = scorecard_of(sweep, WORDS)
     assert scorecard.headline == (
-        "Keep the check interval at 30 s: 2 s only shortens a failover from 28 to 13 s"
+        "Keep the check interval at 30 s: 2 s only shortens a failover from 28 to 13 s; "
+        "annual figures are tied"
     )
     assert list_chosen(scorecard) == ["30 s"]
     assert title_of_sweep(sweep, [DOWNTIME], WORDS).startswith("Keep the check interval at 30 s")
@@ -195,7 +202,7 @@ def test_a_headline_writes_no_fraction_of_a_minute():
     """Readers would have to convert 0.4 min."""
     points = given_sweep(["old", "new"], {DOWNTIME: [11, 0.4]})
     assert title_of_sweep(points) == "Choose “new”: downtime falls from 11 min to 24 s a year"
-    assert read_row(scorecard_of(points), "Downtime") == ["11 min", "better 0.4 min"]
+    assert read_row(scorecard_of(points), "Downtime") == ["11 min", "better 24 s"]
 
     short = scorecard_of(given_sweep(["old", "new"], {DOWNTIME: [4.5, 0.4]}))
     assert read_row(short, "Downtime") == ["270 s", "better 24 s"]
@@ -343,7 +350,10 @@ def test_a_late_failover_is_not_called_absent(harms, cost):
     options = {"settings": ["quorum"], "current": {"quorum": "2"}}
     options["compared"] = [given_fault(lose_host("a"), results)]
     sweep = build({"quorum=2": TODAY, "quorum=3": TODAY}, **options)
-    assert scorecard_of(sweep, WORDS).headline == f"Keep the quorum at 2: 3 {cost}"
+    assert (
+        scorecard_of(sweep, WORDS).headline
+        == f"Keep the quorum at 2: 3 {cost}; annual figures are tied"
+    )
 
 
 @pytest.mark.parametrize(
@@ -378,3 +388,44 @@ def test_a_value_that_loses_the_second_failover_is_not_chosen(later, headline):
     options = {"settings": ["quorum"], "current": {"quorum": "2"}, "later_fatal_hosts": later}
     sweep = given_sweep(["quorum=2", "quorum=3"], {DOWNTIME: [20, 5]}, **options)
     assert scorecard_of(sweep, WORDS).headline == headline
+
+
+QUORUMS = {"settings": ["quorum"], "current": {"quorum": "1"}}
+
+
+def test_a_rejected_winner_of_the_year_is_explained():
+    """The audience would ask why the column with the best figures is not chosen."""
+    names = ["quorum=1", "quorum=2", "quorum=3"]
+    sweep = given_sweep(names, {DOWNTIME: [30, 20, 5]}, staying_down=names[2:], **QUORUMS)
+    assert scorecard_of(sweep, WORDS).headline == (
+        "Change the quorum to 2: downtime falls from 30 to 20 min a year; "
+        "3 does better, but has no failover"
+    )
+
+
+def test_keep_is_not_argued_against_a_weak_rival_while_a_better_one_is_undecided():
+    """The advice would depend on the seed, and no headline would hedge."""
+    names = ["quorum=1", "quorum=2", "quorum=3"]
+    sweep = given_sweep(names, {DOWNTIME: [20, 90, 15]}, error=0.5, **QUORUMS)
+    assert scorecard_of(sweep, WORDS).headline == (
+        "Keep the quorum at 1 for now: 3 may be better, but it is too close to call"
+    )
+
+
+def test_a_rough_figure_is_marked_in_the_headline():
+    """A title would quote as exact what its own cell calls rough."""
+    sweep = given_sweep(["quorum=1", "quorum=2"], {DOWNTIME: [30, 5]}, **QUORUMS)
+    numbers = sweep.summaries[1].numbers
+    numbers[DOWNTIME.number] = replace(numbers[DOWNTIME.number], thin=True)
+    assert scorecard_of(sweep, WORDS).headline.endswith("from 30 to 5 min a year (rough)")
+
+
+def test_a_setting_that_keep_protects_is_never_changed():
+    """A sweep would advise against the design's own constraints."""
+    sweep = given_sweep(["quorum=1", "quorum=2"], {DOWNTIME: [30, 5]}, kept=["quorum"], **QUORUMS)
+    scorecard = scorecard_of(sweep, WORDS)
+    assert scorecard.headline == (
+        "A constraint keeps the quorum at 1; 2 would cut downtime from 30 to 5 min a year"
+    )
+    assert scorecard.grid.columns[1].notes == ["ruled out by keep"]
+    assert conclude(sweep).best is None

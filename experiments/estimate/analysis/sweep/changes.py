@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.fault_costs import FaultCost
-from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines
+from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines, name_parameters
 from sengu.experiments.estimate.analysis.sweep.labels import label_points
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -103,6 +103,8 @@ class SweptPoints:
         losses: what the loss of each host and site does to each design, if that was tried.
         compared, fatal, fatal_today, later_fatal_today: as in `StudyContext`.
         profiles: the profiles of a comparison, by name.
+        kept: the parameters that the design's ``keep`` protects.
+        renamed: the user's new text for some labels of values.
     """
 
     estimates: AnnualEstimates
@@ -118,6 +120,8 @@ class SweptPoints:
     fatal_today: Sequence[str] | None = None
     later_fatal_today: Sequence[str] | None = None
     profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
+    kept: Sequence[str] = ()
+    renamed: Mapping[str, str] = frozendict()
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
     @classmethod
@@ -138,6 +142,7 @@ class SweptPoints:
             fatal_today=result.context.fatal_today,
             later_fatal_today=result.context.later_fatal_today,
             profiles={point.profile_name: point.profile for point in result.points},
+            kept=_list_kept(result),
         )
 
     @property
@@ -148,7 +153,11 @@ class SweptPoints:
     @cached_property
     def labels(self) -> dict[str, dict[str, str]]:
         """The label of each parameter's value, by the name of the point."""
-        return label_points({point.design: point.swept_values for point in self.summaries})
+        labels = label_points({point.design: point.swept_values for point in self.summaries})
+        return {
+            design: {name: self.renamed.get(label, label) for name, label in values.items()}
+            for design, values in labels.items()
+        }
 
     @cached_property
     def fault_costs(self) -> Mapping[Point, Sequence[FaultCost]]:
@@ -391,6 +400,17 @@ def _bound_zeros(mean: Interval) -> Interval:
     if not mean.p_any_high:
         return mean
     return replace(mean, high=mean.high or 0.0, p_any_high=None)
+
+
+def _list_kept(result: StudyResult) -> list[str]:
+    """Return the swept parameters that the design's constraints do not allow to change."""
+    paths = result.context.paths
+    design = result.points[0].design if paths and result.points else None
+    if design is None or design.constraints is None:
+        return []
+
+    named = zip(name_parameters(paths), paths, strict=True)
+    return [name for name, path in named if design.constraints.keeps(design, path.split("."))]
 
 
 def _list_settings(result: StudyResult) -> list[str]:
