@@ -220,7 +220,8 @@ def complete_case(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
             if not (fault and result):
                 continue
             is_timed = is_first and (result.varies or (result.has_wait and result.longest_wait_s))
-            if is_timed or (is_doubtful and result.has_wait) or _is_imprecise(result, longest_s):
+            needs_share = result.has_wait and (is_doubtful or _has_slow_minority(result))
+            if is_timed or needs_share or _is_imprecise(result, longest_s):
                 trials.extend_to([(fault, INITIAL)], seeds)
 
     # After a failover, only a harm that the cell may name needs its share.
@@ -237,6 +238,10 @@ def complete_like_table(case: ComparedCase, designs: Sequence[DesignTrials]) -> 
     for fault, trials in zip(case.faults, designs, strict=True):
         if fault:
             trials.extend([(fault, INITIAL)], many=True)
+
+
+def _has_slow_minority(result: FaultResult) -> bool:
+    return result.is_notable(Harm.SLOW) and not result.is_usual(Harm.SLOW)
 
 
 def _has_doubtful_harm(result: FaultResult) -> bool:
