@@ -144,7 +144,7 @@ class Grid(NamedTuple):
         def relabel_row(row: GridRow) -> GridRow:
             metric = row.metric if row.kind == "total" else ""
             label = find(row.label, f"{row.label} {row.period}", row.fault, metric)
-            return row if label is None else row._replace(label=label, period="")
+            return row if label is None else row._replace(label=label, period="", note="")
 
         columns = []
         for column in self.columns:

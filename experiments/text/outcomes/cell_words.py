@@ -230,7 +230,7 @@ def _list_others[R: FaultResult](
         if placement == INITIAL:
             continue
 
-        text = _word_usual(result).usual
+        text = _describe_moved(result, initial)
         if (placement in harmful or _has_new_harm(result, initial)) and (
             rank := _rank_usual(result, initial)
         ):
@@ -241,6 +241,15 @@ def _list_others[R: FaultResult](
         for outcome in _list_rarer(result, placement):
             if outcome.rank[0] >= _Gravity.SLOW and outcome.rank[0] not in known:
                 yield outcome
+
+
+def _describe_moved(moved: FaultResult, initial: FaultResult) -> str:
+    """Describe the usual outcome after a failover, without repeating the same lasting harm."""
+    words = _word_usual(moved)
+    is_repeated = words.harm and words.text == _word_usual(initial).text
+    if is_repeated and (lost := next(_list_lost_writes(moved), "")) and words.details == [lost]:
+        return f"also {lost}"
+    return words.usual
 
 
 def _has_new_harm(moved: FaultResult, initial: FaultResult) -> bool:

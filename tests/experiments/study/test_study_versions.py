@@ -151,7 +151,7 @@ def test_a_new_format_has_a_new_version() -> None:
     """If this fails, a release would answer a newer study with "upgrade to" its own version."""
     formats = {"0.4.0": 2, "0.5.0": 4, "0.6.0": 5, "0.7.0": 6, "0.8.0": 7, "0.9.0": 8, "0.10.0": 8}
     formats |= {"0.11.0": 9, "0.12.0": 9, "0.13.0": 9, "0.14.0": 9, "0.15.0": 9, "0.16.0": 9}
-    formats |= {"0.17.0": 9, "0.18.0": 10, "0.19.0": 11, "0.20.0": 12}
+    formats |= {"0.17.0": 9, "0.18.0": 10, "0.19.0": 11, "0.20.0": 12, "0.21.0": 13}
     assert formats[sengu.__version__.partition(".dev")[0]] == FORMAT
 
 

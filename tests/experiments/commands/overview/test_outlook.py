@@ -95,6 +95,11 @@ def read_statements(before, after=None, coverage=()):
         ([QUICK], [DOWN], "20 s; down if b is master"),
         ([QUICK], [SPLIT], "20 s; 20 s, then two masters if b is master"),
         ([SPLIT], [DOWN], "20 s, then two masters; down if b is master"),
+        (
+            [DOWN],
+            [outage(1800, "after repair", lost=750)],
+            "down; also 750 writes lost if b is master",
+        ),
         ([HALF_DOWN], [DOWN], "half down; down if b is master"),
     ],
 )
