@@ -62,7 +62,7 @@ def choose_fonts(text: str, weight: Weight = "normal") -> list[str]:
 def has_cff_font(figure: Figure) -> bool:
     """Return whether a text may use an OpenType font with PostScript outlines.
 
-    matplotlib would embed those in a PDF as TrueType, which is invalid (its issue 20870).
+    matplotlib would embed those in a PDF as TrueType, which is invalid.
     """
     paths = set()
     for text in _all_texts(figure):

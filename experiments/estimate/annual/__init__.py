@@ -28,6 +28,7 @@ estimator.py     simulates a table of incidents, and summarises it
 estimate.py      its result; bounds.py: the confidence intervals
 summary.py       the result in the form that tables and figures of studies take
 amounts.py       its means, each in its unit
+time_shares.py   its share of the time with the masters in some placement
 harm.py          the harms that are measured
 sources.py       the recurring faults of a design under a profile
 
