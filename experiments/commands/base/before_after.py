@@ -81,8 +81,9 @@ class BeforeAfter:
             rows = list_rows(designs, self._examples)
             complete_rows([row for row in rows if row.gets_worse], designs)
             fatal_losses = _find_fatal_losses(final)
-            for column, cases in list_summary_cases(designs, rows, self._examples):
-                designs[column].complete(cases)
+            summary_cases = list_summary_cases(designs, rows, self._examples)
+            for trials, cases in zip(designs, summary_cases, strict=True):
+                trials.complete(cases)  # All at once, so that they share their worlds.
             table = summarise_outcomes(columns, rows, self._examples)
 
             rows = reread_rows(rows, designs)

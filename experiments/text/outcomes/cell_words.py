@@ -244,12 +244,15 @@ def _list_others[R: FaultResult](
 
 
 def _describe_moved(moved: FaultResult, initial: FaultResult) -> str:
-    """Describe the usual outcome after a failover, without repeating the same lasting harm."""
+    """Describe the usual outcome after a failover. A new lasting harm omits its lost writes."""
     words = _word_usual(moved)
-    is_repeated = words.harm and words.text == _word_usual(initial).text
-    if is_repeated and (lost := next(_list_lost_writes(moved), "")) and words.details == [lost]:
-        return f"also {lost}"
-    return words.usual
+    lost = list(_list_lost_writes(moved))
+    if not (words.harm and lost):
+        return words.usual
+
+    if words.text == _word_usual(initial).text and words.details == lost:
+        return f"also {lost[0]}"
+    return words._replace(details=[each for each in words.details if each not in lost]).usual
 
 
 def _has_new_harm(moved: FaultResult, initial: FaultResult) -> bool:

@@ -1,6 +1,6 @@
 """The few rows of the outcome table that the first screen shows, each with all placements."""
 
-from collections.abc import Collection, Container, Iterator, Mapping, Sequence
+from collections.abc import Collection, Container, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.table.rows import Case, Row, TriedFaults
@@ -38,12 +38,14 @@ class _Subject(NamedTuple):
 
 def list_summary_cases(
     designs: Sequence[TriedFaults], rows: Sequence[Row], examples: Collection[Case]
-) -> Iterator[tuple[int, list[Case]]]:
-    """Yield the cases of each cell of the summary, which need enough trials, with its column."""
+) -> list[list[Case]]:
+    """Return the cases of each column of the summary, which need enough trials."""
+    columns: list[list[Case]] = [[] for _ in designs]
     for subject, row in _choose_subjects(designs[0], rows, examples):
-        for column, (fault, trials) in enumerate(zip(row.faults, designs, strict=True)):
+        for cases, fault, trials in zip(columns, row.faults, designs, strict=True):
             if fault:
-                yield column, trials.list_cases(fault, subject.stores)
+                cases.extend(trials.list_cases(fault, subject.stores))
+    return columns
 
 
 def summarise_outcomes(
