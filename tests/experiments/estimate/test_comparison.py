@@ -132,7 +132,7 @@ def test_compare_prints_tables_and_json(
     # The single faults come first, then the year, then the recommendation.
     faults, _, year = shown.partition("An average year, from 3 runs")
     assert shown.count("One incident") == faults.count("One incident") == 1
-    assert re.search(r"east-west is cut, with a02 .*two masters .*worse: half down", faults)
+    assert re.search(r"east-west is cut, with a02 .*two masters .*trade-off: half down", faults)
     assert re.search(r"\n\nNo clear difference: .*\n3 runs are too few to rank these designs", year)
 
     assert main([*words, "--all"]) == 0

@@ -54,7 +54,7 @@ def test_surviving_by_split_brain_is_not_best() -> None:
 
     old, new = cut.split("; with “new”, ")
     assert "two masters" not in old
-    assert new.startswith("worse: two masters")
+    assert new.startswith("trade-off: two masters")
 
 
 @pytest.mark.slow

@@ -147,30 +147,30 @@ def test_a_worse_placement_has_a_row_of_its_own(fault, initial, moved, lines):
 
 
 @pytest.mark.parametrize(
-    ("before", "after", "is_worse"),
+    ("before", "after", "verdict"),
     [
-        ([QUICK], [DOWN], True),
-        ([QUICK], [SLOW], True),
-        ([QUICK], [outage(90)], True),
-        ([HALF_DOWN], [DOWN], True),
-        ([SPLIT], [DOWN], True),
-        ([QUICK] * 100, [QUICK] * 95 + [DOWN] * 5, True),
-        ([QUICK] * 100, [QUICK] * 99 + [DOWN], False),
-        ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 93 + [DOWN] * 7, False),
-        ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 60 + [DOWN] * 40, True),
-        ([QUICK], [outage(25)], True),
-        ([QUICK], [outage(22)], False),
-        ([outage(6, writes_lost=5900)], [outage(31)], False),
-        ([outage(6, writes_lost=5900)], [outage(200)], True),
-        ([DOWN], [SLOW], False),
-        ([DOWN], [DOWN], False),
+        ([QUICK], [DOWN], "worse"),
+        ([QUICK], [SLOW], "worse"),
+        ([QUICK], [outage(90)], "worse"),
+        ([HALF_DOWN], [DOWN], "worse"),
+        ([SPLIT], [DOWN], "trade-off"),
+        ([QUICK] * 100, [QUICK] * 95 + [DOWN] * 5, "worse"),
+        ([QUICK] * 100, [QUICK] * 99 + [DOWN], ""),
+        ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 93 + [DOWN] * 7, ""),
+        ([QUICK] * 97 + [DOWN] * 3, [QUICK] * 60 + [DOWN] * 40, "worse"),
+        ([QUICK], [outage(25)], "worse"),
+        ([QUICK], [outage(22)], ""),
+        ([outage(6, writes_lost=5900)], [outage(31)], ""),
+        ([outage(6, writes_lost=5900)], [outage(200)], "trade-off"),
+        ([DOWN], [SLOW], ""),
+        ([DOWN], [DOWN], ""),
     ],
 )
-def test_only_a_clear_loss_is_marked_as_worse(before, after, is_worse):
+def test_only_a_clear_loss_is_marked_as_worse(before, after, verdict):
     """Advice that adds a fatal fault would pass unnoticed, or chance would raise an alarm."""
     first, second = read(judge({"down a": before}), judge({"down a": after}))["a dies"]
 
-    assert second.startswith("worse: ") is is_worse
+    assert second.rpartition(": ")[0] == verdict
     assert "worse" not in first
 
 
