@@ -62,7 +62,8 @@ def test_a_study_opens_with_every_cell(name, tmp_path):
     else:
         results = sengu.resume(study, as_is=True, workers=1)
 
-    assert stored["runs"].num_rows
+    # A study of the annual model alone has no runs.
+    assert stored["runs"].num_rows if stored else (study / "annual").is_dir()
     for table_name, table in stored.items():
         opened = pa.Table.from_pandas(getattr(results.tables, table_name))
         for column in table.column_names:
