@@ -224,11 +224,13 @@ def complete_case(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:
             if is_timed or needs_share or _is_imprecise(result, longest_s):
                 trials.extend_to([(fault, INITIAL)], seeds)
 
-    # After a failover, only a harm that the cell may name needs its share.
-    columns = zip(case.list_cases(designs), case.read(designs), designs, strict=True)
-    for cases, cell, trials in columns:
-        varying = [key for key in cell.moved if cell.trials[key].varies] if cell else []
-        trials.extend_to([each for each in cases if each[1] in varying], stages[0])
+    # After a failover, a harm of only some trials needs its share in every design.
+    cells = list(filter(None, case.read(designs)))
+    varying = {key for cell in cells for key, each in cell.trials.items() if each.varies} - {
+        INITIAL
+    }
+    for cases, trials in zip(case.list_cases(designs), designs, strict=True):
+        trials.extend_to([(fault, key) for fault, key in cases if key in varying], stages[0])
 
 
 def complete_like_table(case: ComparedCase, designs: Sequence[DesignTrials]) -> None:

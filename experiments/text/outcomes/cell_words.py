@@ -283,11 +283,14 @@ def _rank_harm(result: FaultResult, harm: Harm) -> tuple[float, ...]:
 def _is_spared[R: FaultResult](
     results: PlacedResults[R], placement: Placement, row: Sequence[PlacedResults[R]]
 ) -> bool:
-    """Return whether a fatal fault is survived in a placement in which it is fatal elsewhere."""
-    if not results.initial.is_usually_fatal or results.trials[placement].is_usually_fatal:
-        return False
-    others = [each.trials[placement] for each in row if placement in each.trials]
-    return any(each.is_usually_fatal for each in others)
+    """Return whether a placement lacks a usual harm, and the designs differ in it."""
+
+    def list_harms(result: FaultResult) -> frozenset[Harm]:
+        return frozenset(filter(result.is_usual, GRAVEST_FIRST))
+
+    is_kinder = list_harms(results.trials[placement]) < list_harms(results.initial)
+    by_design = {list_harms(each.trials[placement]) for each in row if placement in each.trials}
+    return is_kinder and len(by_design) > 1
 
 
 def _list_rarer(result: FaultResult, placement: Placement) -> Iterator[_Outcome]:
