@@ -48,6 +48,8 @@ class GridCell(NamedTuple):
         harm: the gravest harm that the text names, if that does not end by itself.
         trials: the number of trials of a fault.
         fault: the fault of its row, if this design has another name for it.
+        end: the words on what ends its harm, with which the first remark begins.
+        is_trade_off: whether it is marked as worse although it also has a gain.
     """
 
     design: str
@@ -63,6 +65,8 @@ class GridCell(NamedTuple):
     harm: Harm | None = None
     trials: int | None = None
     fault: str = ""
+    end: str = ""
+    is_trade_off: bool = False
 
 
 class GridRow(NamedTuple):
@@ -76,6 +80,7 @@ class GridRow(NamedTuple):
         fault, placement: for an incident, its names in the rows of `sengu.faults`.
         is_failover: whether the reference replaces a master in that incident.
         period: the words after the label of a total, where no heading says "an average year".
+        note: for the rest of a total, the fault that makes most of it.
     """
 
     label: str
@@ -88,6 +93,12 @@ class GridRow(NamedTuple):
     placement: str = ""
     is_failover: bool = False
     period: str = ""
+    note: str = ""
+
+    @property
+    def aside(self) -> str:
+        """The small text beside its label."""
+        return self.frequency or self.note
 
     @property
     def scale(self) -> float:
@@ -133,7 +144,7 @@ class Grid(NamedTuple):
         def relabel_row(row: GridRow) -> GridRow:
             metric = row.metric if row.kind == "total" else ""
             label = find(row.label, f"{row.label} {row.period}", row.fault, metric)
-            return row if label is None else row._replace(label=label, period="")
+            return row if label is None else row._replace(label=label, period="", note="")
 
         columns = []
         for column in self.columns:

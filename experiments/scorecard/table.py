@@ -53,7 +53,7 @@ def _turn(grid: Grid) -> compact_table.CompactTable:
 
 
 def _write_label(row: GridRow) -> str:
-    label = f"{row.label} ({row.frequency})" if row.frequency else row.label
+    label = f"{row.label} ({row.aside})" if row.aside else row.label
     return f"- {label}" if row.kind == "item" else label
 
 
@@ -64,9 +64,10 @@ def _write_heading(column: GridColumn, gap: str) -> str:
 
 
 def _write_cell(cell: GridCell, *, has_bounds: bool) -> str:
-    text = f"{cell.mark}: {cell.text}" if cell.mark else cell.text
+    verdict = "trade-off" if cell.is_trade_off else cell.mark
+    text = f"{verdict}: {cell.text}" if verdict else cell.text
     remarks = list(cell.remarks)
-    if cell.harm and remarks:
+    if cell.end:
         text += f" {remarks.pop(0)}"
 
     bounds = f"\n({cell.bounds})" if has_bounds and cell.bounds else ""

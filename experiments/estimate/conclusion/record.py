@@ -36,21 +36,30 @@ class ComparedOption:
         values: the labels of its swept values, without those of its condition; empty for a design.
         is_current: whether it is the first design, or has the values of the unchanged one.
         is_hypothetical: whether it differs from the others in a value that no real program offers.
+        is_forbidden: whether it changes a setting that the design's ``keep`` protects.
         fatal_hosts: the hosts after whose death users stay down.
-        leaves_users_down: whether another option survives one of those deaths.
+        later_fatal_hosts: those after whose death they do so only after a failover.
+        leaves_users_down: whether another option survives one of the first deaths.
     """
 
     summary: DesignSummary
     values: Mapping[str, str] = field(default_factory=dict)
     is_current: bool = False
     is_hypothetical: bool = False
+    is_forbidden: bool = False
     fatal_hosts: Sequence[str] = ()
+    later_fatal_hosts: Sequence[str] = ()
     leaves_users_down: bool = False
 
     @property
     def name(self) -> str:
         """Its name in the study."""
         return self.summary.design
+
+    @property
+    def is_eligible(self) -> bool:
+        """Whether the real programs offer it, and the constraints allow it."""
+        return not (self.is_hypothetical or self.is_forbidden)
 
     @property
     def key(self) -> object:

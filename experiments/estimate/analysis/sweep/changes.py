@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.estimate.analysis.annual_estimates import AnnualEstimates
 from sengu.experiments.estimate.analysis.fault_costs import FaultCost
-from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines
+from sengu.experiments.estimate.analysis.sweep.grid import group_into_lines, name_parameters
 from sengu.experiments.estimate.analysis.sweep.labels import label_points
 from sengu.experiments.estimate.analysis.sweep.metrics import (
     FAILOVER_OUTAGE,
@@ -101,8 +101,10 @@ class SweptPoints:
         inputs: each point's design and profile, by its name; empty if they cannot be read.
         stores: the data stores whose settings are swept.
         losses: what the loss of each host and site does to each design, if that was tried.
-        compared, fatal, fatal_today: as in `StudyContext`.
+        compared, fatal, fatal_today, later_fatal_today: as in `StudyContext`.
         profiles: the profiles of a comparison, by name.
+        kept: the parameters that the design's ``keep`` protects.
+        renamed: the user's new text for some labels of values.
     """
 
     estimates: AnnualEstimates
@@ -116,7 +118,10 @@ class SweptPoints:
     compared: _Faults = ()
     fatal: _Faults = ()
     fatal_today: Sequence[str] | None = None
+    later_fatal_today: Sequence[str] | None = None
     profiles: Mapping[str, ProfileSpec] = field(default_factory=dict)
+    kept: Sequence[str] = ()
+    renamed: Mapping[str, str] = frozendict()
     _changes: dict[object, MetricChange | None] = field(default_factory=dict, init=False)
 
     @classmethod
@@ -135,7 +140,9 @@ class SweptPoints:
             compared=result.context.compared,
             fatal=result.context.fatal,
             fatal_today=result.context.fatal_today,
+            later_fatal_today=result.context.later_fatal_today,
             profiles={point.profile_name: point.profile for point in result.points},
+            kept=_list_kept(result),
         )
 
     @property
@@ -146,7 +153,11 @@ class SweptPoints:
     @cached_property
     def labels(self) -> dict[str, dict[str, str]]:
         """The label of each parameter's value, by the name of the point."""
-        return label_points({point.design: point.swept_values for point in self.summaries})
+        labels = label_points({point.design: point.swept_values for point in self.summaries})
+        return {
+            design: {name: self.renamed.get(label, label) for name, label in values.items()}
+            for design, values in labels.items()
+        }
 
     @cached_property
     def fault_costs(self) -> Mapping[Point, Sequence[FaultCost]]:
@@ -278,19 +289,36 @@ class SweptPoints:
         hosts = {*each.design.hosts for each in owners} or {*each for each in fatal.values()}
         losing = [design for design in designs if loses_failover(fatal[design], accepted, hosts)]
         master = {self.outages.host}.difference(accepted)
-        return [
+        unsafe = {
             design
             for design in losing
             if len(fatal[design]) > len(accepted) or not master.isdisjoint(fatal[design])
-        ]
+        }
+
+        # The second failover counts like the first.
+        counts = {design: self.outages.count_fatal_hosts(design) for design in designs}
+        limit = self.outages.count_fatal_hosts(today) if today else self._count_fatal_today()
+        if limit is None:
+            limit = min(counts.values())
+        later = self.outages.later_fatal_hosts
+        unsafe.update(each for each in designs if later.get(each) and counts[each] > limit)
+        return [design for design in designs if design in unsafe]
+
+    def _count_fatal_today(self) -> int | None:
+        """Return the fatal hosts of an unchanged design that is not swept, in any placement."""
+        if self.fatal_today is None:
+            return None
+        return len(self.fatal_today) + len(self.later_fatal_today or ())
 
     @property
     def all_lose_a_failover(self) -> bool:
         """Whether today's design is not swept, and survives more deaths than each point."""
         if self.outages is None or self.fatal_today is None:
             return False
-        counts = [len(self.outages.list_fatal_hosts(each.design)) for each in self.summaries]
-        return min(counts) > len(self.fatal_today)
+        designs = [each.design for each in self.summaries]
+        first = min(len(self.outages.list_fatal_hosts(design)) for design in designs)
+        in_all = min(map(self.outages.count_fatal_hosts, designs))
+        return first > len(self.fatal_today) or in_all > (self._count_fatal_today() or 0)
 
     def list_lines(self, name: str) -> list[list[DesignSummary]]:
         """Return the finished points of each line of a parameter, the reference's line first."""
@@ -372,6 +400,17 @@ def _bound_zeros(mean: Interval) -> Interval:
     if not mean.p_any_high:
         return mean
     return replace(mean, high=mean.high or 0.0, p_any_high=None)
+
+
+def _list_kept(result: StudyResult) -> list[str]:
+    """Return the swept parameters that the design's constraints do not allow to change."""
+    paths = result.context.paths
+    design = result.points[0].design if paths and result.points else None
+    if design is None or design.constraints is None:
+        return []
+
+    named = zip(name_parameters(paths), paths, strict=True)
+    return [name for name, path in named if design.constraints.keeps(design, path.split("."))]
 
 
 def _list_settings(result: StudyResult) -> list[str]:
