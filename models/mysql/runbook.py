@@ -260,7 +260,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def reconfigure(self) -> None:
         """Clone detached servers from the master, publish the replica's name, restart monitors.
 
-        If there are two masters, operators keep the one that clients have used, regardless of which
+        If there are two masters, operators keep the one that clients write to, regardless of which
         was promoted last. The other master's clients are disconnected first, so that they look the
         name up again. A server that cannot reach the master is left for a later attempt.
         """
@@ -304,8 +304,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
     def _choose_surviving_master(self) -> None:
         """If there are two masters, keep the one with more client writes.
 
-        A promoted server that is broken always loses to one that accepts writes. With disaster
-        recovery, operators count the writes so far; otherwise, those that arrive now.
+        A promoted server that is broken always loses to one that accepts writes.
         """
         masters = self.manager.select_present(self.store.writable_masters)
         current = self.store.authoritative
@@ -314,16 +313,17 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         if not must_choose:
             return
 
-        def weigh(server: MySqlServer) -> tuple[int, float, bool]:
-            others = [other for other in masters if other is not server]
-            writes = 0
-            if self.manager.has_disaster_recovery and all(each.is_master for each in masters):
-                writes = round(self.store.count_exclusive_writes(server, others))
-            return writes, server.attempted_per_s, server is current
-
-        busiest = max(masters, key=weigh)
-        if busiest is not current:
+        busiest = max(masters, key=lambda server: (server.attempted_per_s, server is current))
+        if busiest is not current and not self._would_lose_more(busiest):
             self.store.make_authoritative(busiest)
+
+    def _would_lose_more(self, old: MySqlServer) -> bool:
+        """Return whether a careful operator sees that going back to an old master loses more."""
+        current = self.store.authoritative
+        if not (self.manager.has_disaster_recovery and current and current.accepts_writes):
+            return False
+        count = self.store.count_exclusive_writes
+        return count(current, [old]) > count(old, [current])
 
     def _get_consul_api(self, master: MySqlServer) -> HttpApi | None:
         return self.consul.http(master.process.host.name) if self.consul is not None else None
