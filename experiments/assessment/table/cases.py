@@ -6,13 +6,10 @@ so each design gets its own.
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from operator import itemgetter
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import Counterparts
-from sengu.experiments.assessment.differences.variants import Scenario
-from sengu.experiments.assessment.incidents.examples import OPERATORS
 from sengu.experiments.assessment.table.rows import Case, match_rows
 from sengu.experiments.assessment.table.trials import DesignTrials
 from sengu.experiments.assessment.verdict.evidence import choose_many_seeds
@@ -20,7 +17,6 @@ from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds
 from sengu.experiments.assessment.verdict.outcome_wording import hits_moved_master
 from sengu.experiments.estimate.fault_trials import MAX_FATAL
 from sengu.experiments.outcomes.clauses import hosts_of_masters, list_stores_by_master
-from sengu.experiments.outcomes.failure_modes import build_failure_mode
 from sengu.experiments.outcomes.fault import Fault, lose_host
 from sengu.experiments.outcomes.fault_result import FATAL, FaultResult, Harm
 from sengu.experiments.outcomes.gravity import find_lasting_harms, select_gravest
@@ -29,16 +25,12 @@ from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import TrialSummary, split_at_gaps
 from sengu.experiments.results.margins import Margin
 from sengu.experiments.results.statistics.quantiles import quantile
-from sengu.sim.clock import from_seconds
 
 KINDS: Final = ("down", "cut", "kill", "partition", "hang")
 """The kinds of fault that a row may show, the most basic first."""
 
 _IMPRECISE_S: Final = Margin(share=0.25, amount=4.0)
 """Heuristic: a median needs more trials if its interval is this wide, beside its row's longest."""
-
-_ATTENDED_S: Final = 12 * 3600.0
-"""Heuristic: in a fault this long, an operator on call has the time for any remedy."""
 
 
 type _Cells = Sequence[PlacedResults[TrialSummary] | None]
@@ -302,21 +294,3 @@ def _restarts_master(fault: Fault, trials: DesignTrials) -> bool:
         return False
     servers = [each for each in trials.design.programs() if each.system.stores_data]
     return any((each.process, each.host) == fault.names for each in servers)
-
-
-def add_operator(summary: TrialSummary, trials: DesignTrials, placement: Placement) -> FaultResult:
-    """Return a result that says whether the profile's operators would end its lasting outage."""
-    result = summary.detach()
-    mode = summary.outcome.mode
-    needs_repair = result.is_usual(Harm.DOWN) and Harm.DOWN not in result.ended_by_operator
-    if not (needs_repair and trials.evaluator.profile.people and mode.fault.kind in KINDS):
-        return result
-
-    long = build_failure_mode(trials.design, mode.faults, from_seconds(_ATTENDED_S))
-    attended = trials.evaluator.trials.replay_one(
-        Scenario(placement=placement),
-        long._replace(operators=OPERATORS),
-        trials.evaluator.seeds[:1],
-    )
-    is_ended = attended is not None and attended.trials[0].before_repair_s < 0.9 * _ATTENDED_S
-    return replace(result, yields_to_operator=is_ended)

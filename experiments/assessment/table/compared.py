@@ -5,6 +5,7 @@ in stages, and the rows are chosen again after each stage.
 """
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 import numpy as np
@@ -15,7 +16,6 @@ from sengu.experiments.assessment.findings.weaknesses import screen_placements
 from sengu.experiments.assessment.table.cases import (
     KINDS,
     ComparedCase,
-    add_operator,
     changes_harm,
     choose_cases,
     complete_case,
@@ -143,7 +143,8 @@ def read_case(
 
         trials = {placement: summary.detach() for placement, summary in cell.trials.items()}
         if is_attended:
-            trials[INITIAL] = add_operator(cell.initial, design, INITIAL)
+            is_ended = design.yields_to_operator(cell.initial, INITIAL)
+            trials[INITIAL] = replace(trials[INITIAL], yields_to_operator=is_ended)
         results[design] = PlacedResults[FaultResult](trials, cell.moved)
 
     followed = dict(zip(designs, case.list_followed(designs), strict=True))

@@ -96,6 +96,11 @@ class BeforeAfter:
         worse = _select_worse(all_worse)
         fatal_losses = [_add_frequency(effect, final, plan) for effect in fatal_losses]
         fatal_losses = _sort_losses([each for each in fatal_losses if not _is_stated(each, worse)])
+        more_worse = [effect for effect in all_worse if effect not in worse]
+
+        with self._evaluator.reporter.phase("table"):
+            worse = [_add_operator(effect, final) for effect in worse]
+            fatal_losses = [_add_operator(effect, final) for effect in fatal_losses]
 
         named = {(effect.fault, effect.harm) for effect in (*worse, *fatal_losses)}
         named.update(_list_fatal_lines(table))
@@ -104,7 +109,7 @@ class BeforeAfter:
             table=table,
             design=final.design,
             worse=worse,
-            more_worse=[effect for effect in all_worse if effect not in worse],
+            more_worse=more_worse,
             fatal_losses=fatal_losses,
             other_fatal=sorted(others, key=lambda each: (-final.rates.per_year(each[0]), each[0])),
         )
@@ -168,6 +173,13 @@ def _add_frequency(
 
     share = measure_time_share(final.design, plan.effect.after, [effect.placement])
     return effect._replace(time_share=share)
+
+
+def _add_operator(effect: FaultEffect, final: DesignTrials) -> FaultEffect:
+    """Add whether an operator would end the outage."""
+    is_outage = effect.harm is Harm.DOWN and not effect.trials.is_down_after_repair
+    is_ended = is_outage and final.yields_to_operator(effect.trials, effect.placement)
+    return effect._replace(awaits_operator=is_ended)
 
 
 def _select_worse(effects: Sequence[FaultEffect]) -> list[FaultEffect]:

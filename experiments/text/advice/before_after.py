@@ -33,6 +33,7 @@ class FaultEffect(NamedTuple):
         time_share: the share of the time in a placement after a failover; 0 if that is not known.
         before: for a fault that gets worse, its trials without the steps, if it is possible there.
         step: the number of the step that makes it worse; 0 if that is not known.
+        awaits_operator: whether it is an outage that only an operator ends before a late repair.
     """
 
     trials: TrialSummary
@@ -42,6 +43,7 @@ class FaultEffect(NamedTuple):
     before: TrialSummary | None = None
     step: int = 0
     time_share: float = 0.0
+    awaits_operator: bool = False
 
     @property
     def fault(self) -> Fault:

@@ -30,6 +30,7 @@ from sengu.experiments.text.advice.before_after import (
 )
 from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.experiments.text.advice.remaining import describe_missing_failover
+from sengu.experiments.text.outcomes.cell_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.text.outcomes.frequency import describe_time_share
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names
@@ -223,11 +224,13 @@ def _describe_harm(effect: FaultEffect, *, names_store: bool = True) -> str:
 
     if harm is Harm.SLOW:
         return f"{name_users(trials.waiting_share)} {adverb}wait over {format_seconds(SLOW_S)}"
+
+    end = f" {UNTIL_AN_OPERATOR_ACTS}" if effect.awaits_operator else ""
     if effect.before and effect.has_spread:
         users = "all users" if trials.affects_all_users else name_users(trials.down_share)
-        return f"{users}, not just {name_share(effect.before.down_share)}, are {adverb}down"
+        return f"{users}, not just {name_share(effect.before.down_share)}, are {adverb}down{end}"
     if harm is Harm.DOWN:
-        return f"{name_users(trials.down_share)} are {adverb}down"
+        return f"{name_users(trials.down_share)} are {adverb}down{end}"
 
     store = name_store(trials, harm) if names_store else ""
     if harm is Harm.TWO_MASTERS:

@@ -24,6 +24,7 @@ from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import name_share
 from sengu.models.assembly.design.design import DesignSpec
 
+UNTIL_AN_OPERATOR_ACTS: Final = "until an operator acts"
 _AFTER_REPAIR: Final = "after the repair"
 
 _MIN_TRIALS_FOR_PERCENT: Final = 20
@@ -117,7 +118,7 @@ def write_wait(wait_s: float) -> str:
 def describe_end(result: FaultResult, harm: Harm) -> str:
     """Say what ends a lasting harm; lost data does not return."""
     if harm in result.ended_by_operator or (harm is Harm.DOWN and result.yields_to_operator):
-        return "until an operator acts"
+        return UNTIL_AN_OPERATOR_ACTS
     return "" if harm is Harm.DATA_LOST else "until the repair"
 
 
