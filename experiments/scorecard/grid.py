@@ -128,6 +128,14 @@ class Grid(NamedTuple):
         """The rows of all sections."""
         return [*section.rows for section in self.sections]
 
+    def omit_items(self) -> Grid:
+        """Return the grid without the parts of its totals."""
+        sections = [
+            section._replace(rows=[row for row in section.rows if row.kind != "item"])
+            for section in self.sections
+        ]
+        return self._replace(sections=sections)
+
     def relabel(self, labels: Mapping[str, str]) -> Grid:
         """Replace the labels of columns and rows, given by their labels or their names.
 
