@@ -142,8 +142,10 @@ def test_every_picture_has_alt_text(text: str) -> None:
 
 
 def test_the_title_names_each_advantage(text: str) -> None:
-    """If this fails, the top of the page does not say what the chosen design is better at."""
-    assert read(text).words("h1").startswith("Choose “deck-redis-never-moved”: the split-brain")
+    """If this fails, the top of the page does not say what each design is better at."""
+    kept, _, other = read(text).words("h1").partition("; ")
+    assert kept == "Keep “deck-redis” for the second failover"
+    assert other.startswith("“deck-redis-never-moved” would cut downtime")
     for label in ("Split-brain risk", "Lost writes"):
         assert 'title="better"' in text.partition(f">{label}</th>")[2].partition("</tr>")[0]
     front = extract_main_text(text)
@@ -221,6 +223,7 @@ hosts: {a: east, b: west, c: west}
 redis: {shop: [a, b]}
 sentinel: {shop: [a, b, c]}
 applications: {web: [a, b]}
+operator: {disaster-recovery: no}
 """
     text = write_review(
         tmp_path, design, "--slo", "99.99%", "--host-costs", "100 EUR", codes=(0, 1, 3)

@@ -107,7 +107,8 @@ def test_a_timer_shows_the_outage_per_failover() -> None:
     fast, slow = sweep.frame["failover_outage_s"]
     assert 5 < fast < 10 and slow - fast == pytest.approx(25, abs=1)
     gain = f"shortens a failover from {slow:.0f} to {fast:.0f} s"
-    assert sweep.scorecard.headline == f"Keep the timeout at 30 s: 5 s only {gain}"
+    tie = "annual figures are tied"
+    assert sweep.scorecard.headline == f"Keep the timeout at 30 s: 5 s only {gain}; {tie}"
 
 
 PAUSE = {"fault": "hang", "on": ["b"], "mtbf": "100y", "mttr": "1s"}

@@ -338,7 +338,7 @@ def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:
     document = stored(format=FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
     with pytest.raises(
-        StudyRefused, match=r"has storage format 13.* upgrade to sengu 9\.1\.0 or later"
+        StudyRefused, match=r"has storage format 14.* upgrade to sengu 9\.1\.0 or later"
     ):
         read_document(tmp_path)
 

@@ -13,7 +13,7 @@ LONE_SENTINEL = """
 hosts: [a, b, web]
 redis: {cache: {master: a, replicas: [b], appendonly: yes}}
 sentinel: {cache: {processes: [a], down-after-milliseconds: 5s}}
-operator: {promote-by-hand: [cache]}
+operator: {promote-by-hand: [cache], disaster-recovery: no}
 applications: {web: {instances: [web], stores: {cache: {resolver: hosts}}}}
 """
 PEOPLE = {"crew": 1, **dict.fromkeys(("acknowledge", "fix", "restart", "manual-failover"), "1min")}

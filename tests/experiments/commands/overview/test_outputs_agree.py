@@ -150,7 +150,9 @@ def check_figures(outputs: Outputs) -> None:
         if on_slide:
             assert_is_rounded(on_slide[0], point["metrics"][metric])
         elif point["metrics"][metric]["estimate"]:
-            assert f"{label} " in outputs.answer.scorecard.notes[0]  # "No clear difference"
+            notes = outputs.answer.scorecard.notes
+            (tied,) = (note for note in notes if note.startswith("No clear difference"))
+            assert f"{label} " in tied
         if outputs.answer.steps:
             if on_slide:
                 assert_is_rounded(on_slide[-1], full_point["metrics"][metric])

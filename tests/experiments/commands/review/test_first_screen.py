@@ -28,6 +28,9 @@ from tests.support.page_layout import check_widths, list_faint_texts
 pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 
 PHONE = 360, 740
+NO_WORKAROUNDS = "\noperator: {disaster-recovery: no}\n"
+"""A team that waits for repairs is advised to buy a site, so its page shows a second plan."""
+
 FENCE = ProposedChange("Fence <b>", ("redis.shop.restart=5s",), needs_power_control=True)
 
 
@@ -43,7 +46,7 @@ def review() -> Review:
     """The review, with prices and with sweeps of few and of many values."""
     with one_trial_each():
         plan = plan_page(
-            sengu.parse_design(DESIGN),
+            sengu.parse_design(DESIGN + NO_WORKAROUNDS),
             PROFILE,
             StudyRequest().choose_method(),
             prices=Prices(1200, 300, "EUR"),
