@@ -17,6 +17,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.base.studies import finish_study
 from sengu.experiments.errors import StudyRefused
 from sengu.experiments.migration.document import FORMAT, migrate
+from sengu.experiments.migration.operators import turn_off_disaster_recovery
 from sengu.experiments.results import parquet
 from sengu.experiments.results.parquet import read_columns, read_tables
 from sengu.experiments.results.schema import TABLES, ResultsError
@@ -330,7 +331,8 @@ def test_format_3_has_no_provenance(tmp_path: Path) -> None:
     """If this fails, studies that were stored before designs had a provenance would not open."""
     document = stored(format=3)
     del document["designs"]["deck-redis"]["provenance"]
-    assert study_from_document(migrate(document, tmp_path), tmp_path) == study()
+    expected = study_from_document(turn_off_disaster_recovery(stored()), tmp_path)
+    assert study_from_document(migrate(document, tmp_path), tmp_path) == expected
 
 
 def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:
