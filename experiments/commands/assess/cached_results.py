@@ -29,6 +29,7 @@ from sengu.experiments.estimate.annual.incident_rows import FaultPair, IncidentR
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.annual_study import read_only_total
 from sengu.experiments.estimate.result import StudyResult
+from sengu.experiments.outcomes.placed_results import PlacedResults
 from sengu.experiments.text.advice.before_after import FaultEffect, Outlook
 from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 from sengu.models.assembly.design.design import DesignSpec
@@ -54,7 +55,7 @@ _OF_FINDINGS: Final = (
     *(AnnualShare, BlamedOption, Extent, FaultPair),
     *(HarmGroup, IncidentCause, IncidentRow, IncidentSource),
 )
-_OF_OUTCOMES: Final = (BlockingError, FaultEffect, OutcomeTable)
+_OF_OUTCOMES: Final = (BlockingError, FaultEffect, OutcomeTable, PlacedResults)
 
 SCREEN_RECORDS: Final = (*PLAN_RECORDS, Step, *_DISTRIBUTIONS, *_OF_FINDINGS, *_OF_OUTCOMES)
 """The types in `StoredResults` that its annotations name only for the type checker."""
