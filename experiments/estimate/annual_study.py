@@ -2,6 +2,7 @@
 
 from contextlib import nullcontext
 from functools import partial
+from typing import Final
 
 from sengu.experiments.estimate.analysis.year_totals import read_total
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
@@ -9,7 +10,7 @@ from sengu.experiments.estimate.annual.estimator import (
     OnProgress,
     count_fallback_years,
 )
-from sengu.experiments.estimate.annual.harm import LONG, MEASURED
+from sengu.experiments.estimate.annual.harm import DOWN, LONG, MEASURED, WEIGHTS_S
 from sengu.experiments.estimate.annual.sources import IncidentSource, list_sources
 from sengu.experiments.estimate.annual_tables import TableMaps, estimate_study
 from sengu.experiments.estimate.context import StudyContext
@@ -24,6 +25,9 @@ from sengu.experiments.study.stored_years import StoredYears
 from sengu.experiments.workers.pace import TaskProgress
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.study.execution import Execution, run_study
+
+_ENOUGH_LEVEL_S: Final = 500.0
+"""Heuristic: the standard error is then 20 s a year, a third of what a new host must save."""
 
 
 def estimate_year(
@@ -75,8 +79,15 @@ def read_only_total(
 
 
 def read_levels(year: YearlyTotal) -> tuple[float, ...]:
-    """Return the ``min_levels`` that give another estimate the absolute precision of this one."""
-    return tuple(year.mean_of(harm) for harm in MEASURED[: LONG + 1])
+    """Return the ``min_levels`` that give another estimate the absolute precision of this one.
+
+    Changes are judged by their weighted harm, so a year whose downtime is a small part of that does
+    not pass on all its precision.
+    """
+    levels = [year.mean_of(harm) for harm in MEASURED[: LONG + 1]]
+    weighted_s = sum(weight_s * year.mean_of(harm) for harm, weight_s in WEIGHTS_S.items())
+    levels[DOWN] = max(levels[DOWN], min(weighted_s, _ENOUGH_LEVEL_S))
+    return tuple(levels)
 
 
 def _simulate_years(study: Study, on_progress: OnProgress) -> StoredYears:
