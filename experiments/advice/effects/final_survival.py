@@ -120,7 +120,12 @@ def _find_new_harms(evaluator: FixEvaluator, fatal: FatalFault, opening: Surviva
     if before is None:
         return harms
 
-    for seeds in (evaluator.seeds, choose_failover_seeds(evaluator), fatal.outcome.seeds):
+    # A harm of every trial is new, even if it was always possible as a rare race.
+    stages = [evaluator.seeds]
+    if any(len(outcome.trials) < len(fatal.outcome.trials) for outcome in lasting.values()):
+        stages += choose_failover_seeds(evaluator), fatal.outcome.seeds
+
+    for seeds in stages:
         harms -= name_fatal_harms(before)
         if harms and len(seeds) > len(before.trials):
             (before,) = extend_trials(evaluator, unchanged, [before], seeds).values()

@@ -4,21 +4,28 @@ One kind makes the loss of a host or site fatal. The other is a timer that seems
 changed design: faster detection can turn the brief faults of a new site into failovers.
 """
 
+from typing import Final
+
 from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.search.dropping import measure_first_gain_s
 from sengu.experiments.advice.search.forward_pass import StepSearch
 from sengu.experiments.advice.search.race import MIN_GAIN_S
 from sengu.experiments.advice.steps.dependencies import list_lasting_harms, list_new_fatal_losses
 from sengu.experiments.advice.steps.omission import omit_step, remove_step
-from sengu.experiments.advice.steps.step import PlanStep, PlanSteps
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_settings
 from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.assessment.differences.annual_effect import (
     HOST_GAIN_S,
     AnnualEffect,
     Objection,
+    weigh_year,
 )
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.models.base.system import ChangeKind
+
+_SAFE_RATIO: Final = 10
+"""Heuristic: a sample does not overstate a gain by this factor."""
 
 
 def drop_doubtful_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
@@ -27,26 +34,22 @@ def drop_doubtful_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None
     The sample of ``search`` must be from the design with all ``steps``.
     """
     history = search.history
+    lasting = list_lasting_harms(search.evaluator, get_settings(steps))
+    has_fatal_loss = any(each.fault.is_loss for each in lasting)
+
     for index, step in enumerate(steps):
         change = step.remedy.change
         if change.settings in history.proven:
             continue
 
-        fatal_losses = set(list_new_fatal_losses(search.evaluator, steps, index))
-        if not fatal_losses and change.kind != ChangeKind.TIMER:
+        if not (has_fatal_loss or change.kind == ChangeKind.TIMER):
             continue
 
         remainder = omit_step(search.evaluator, steps, index)
-        if remainder is None:
+        if remainder is None or not _is_doubtful(search, steps, index, remainder.settings):
             continue
 
-        without = remainder.settings
-        if fatal_losses:
-            fatal_losses.difference_update(list_lasting_harms(search.evaluator, without))
-        if not fatal_losses and not seems_harmful(search, without):
-            continue
-
-        objection = _find_objection(search, step, without)
+        objection = _find_objection(search, step, remainder.settings)
         if not objection:
             history.proven.add(change.settings)
             continue
@@ -62,6 +65,22 @@ def seems_harmful(search: StepSearch, without: Settings) -> bool:
     with_step_s = float(sample.measure(sample.settings, sample.settings).sum())
     without_s = float(sample.measure(without, sample.settings).sum())
     return with_step_s - without_s > max(MIN_GAIN_S, ANNUAL_SHARE * with_step_s)
+
+
+def _is_doubtful(search: StepSearch, steps: PlanSteps, index: int, without: Settings) -> bool:
+    """Return whether a step may do harm. Its own year has all of that, so a huge gain is safe."""
+    left_s = max(HOST_GAIN_S, weigh_year(search.sample.year))
+    if measure_first_gain_s(search, get_settings(steps), without) > _SAFE_RATIO * left_s:
+        return False
+
+    fatal_losses = set(list_new_fatal_losses(search.evaluator, steps, index))
+    is_timer = steps[index].remedy.change.kind == ChangeKind.TIMER
+    if not (fatal_losses or is_timer):
+        return False
+
+    if fatal_losses:
+        fatal_losses.difference_update(list_lasting_harms(search.evaluator, without))
+    return bool(fatal_losses) or seems_harmful(search, without)
 
 
 def _find_objection(search: StepSearch, step: PlanStep, without: Settings) -> Objection:

@@ -1,6 +1,7 @@
 """The annual estimates of the recipe: a sample of its own year, and the choice of its new site."""
 
 from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.search.dropping import measure_first_gain_s
 from sengu.experiments.advice.search.fault_sample import draw_sample
 from sengu.experiments.advice.search.forward_pass import StepSearch
 from sengu.experiments.advice.search.race import MIN_GAIN_S
@@ -60,28 +61,27 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
 def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
     """Return the steps of a pruned recipe, without its new site unless that pays.
 
-    The samples choose which design is estimated first, so that one year is usually enough.
+    If the rest buys nothing, it is estimated first: it is the plan, or the plan without purchases.
+    Otherwise the samples choose, so that one year is usually enough.
     """
     if not recipe.adds_site:
         return _complete_steps(search, recipe)
 
     evaluator = search.evaluator
     smaller = omit_parts(evaluator, recipe, NEW_SITE)
-
-    # The site must later beat the plan without purchases, so only another purchase is pruned now.
-    if count_purchases(evaluator, smaller.settings).hosts > 0:
+    buys_host = count_purchases(evaluator, smaller.settings).hosts > 0
+    if buys_host:
         smaller = prune_recipe(search, smaller)
     price_s = count_added(evaluator, recipe, smaller=smaller) * search.history.host_price_s
 
     # Only the recipe's own year has the faults of the site. They cost at most all that is left.
-    first = search.sample
     left_s = _project_harm_s(search.history.samples[-1], recipe.settings)
-    gains_s = first.measure(smaller.settings, recipe.settings) - first.measure(recipe.settings)
-    affordable_s = float(gains_s.sum()) - price_s
-    if left_s <= affordable_s:
-        with_site = _complete_steps(search, recipe)
-        if _estimate_harm_s(search, with_site) <= affordable_s:
-            return with_site
+    if buys_host:
+        affordable_s = measure_first_gain_s(search, recipe.settings, smaller.settings) - price_s
+        if left_s <= affordable_s:
+            with_site = _complete_steps(search, recipe)
+            if _estimate_harm_s(search, with_site) <= affordable_s:
+                return with_site
 
     # An option may have paid only together with the site.
     search.history.paid.clear()

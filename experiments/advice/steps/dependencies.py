@@ -3,7 +3,7 @@
 Both come from one trial of each loss and partition, in the design after each step.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
 from sengu.experiments.advice.steps.step import PlanSteps, get_settings
@@ -44,8 +44,7 @@ def mark_dependencies(evaluator: FixEvaluator, steps: PlanSteps) -> PlanSteps:
 def find_dependency(evaluator: FixEvaluator, steps: PlanSteps, index: int) -> StepDependency | None:
     """Return what a step needs a later one for, if anything."""
     final = list_lasting_harms(evaluator, get_settings(steps))
-    added = _list_added_harms(evaluator, get_settings(steps[:index]), steps[index].settings)
-    passing = [lasting for lasting in added if lasting not in final]
+    passing = [*_list_added_harms(evaluator, steps, index, lambda lasting: lasting not in final)]
     if not passing:
         return None
 
@@ -64,8 +63,7 @@ def list_new_fatal_losses(
     if not fatal_losses:
         return []
 
-    added = _list_added_harms(evaluator, get_settings(steps[:index]), steps[index].settings)
-    return [lasting for lasting in added if lasting in fatal_losses]
+    return [*_list_added_harms(evaluator, steps, index, lambda lasting: lasting in fatal_losses)]
 
 
 def list_lasting_harms(evaluator: FixEvaluator, settings: Settings) -> list[LastingHarm]:
@@ -81,12 +79,14 @@ def list_lasting_harms(evaluator: FixEvaluator, settings: Settings) -> list[Last
 
 
 def _list_added_harms(
-    evaluator: FixEvaluator, before: Settings, after: Settings
+    evaluator: FixEvaluator, steps: PlanSteps, index: int, is_wanted: Callable[[LastingHarm], bool]
 ) -> Iterator[LastingHarm]:
-    """Yield the lasting harms that only the second design has, if all seeds confirm that."""
+    """Yield the wanted lasting harms that a step adds, if all seeds confirm that."""
+    before = get_settings(steps[:index])
+    after = steps[index].settings
     known = list_lasting_harms(evaluator, before)
     for lasting in list_lasting_harms(evaluator, after):
-        if lasting in known:
+        if lasting in known or not is_wanted(lasting):
             continue
 
         mode = evaluator.variants.faults(Scenario(after))[lasting.fault]
