@@ -618,14 +618,27 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
 
 
 def _list_witnesses(design: DesignSpec, store: str, site: str) -> list[str]:
-    """Return the hosts of a site that run only voters, or failover managers of other stores."""
-    unsuitable = {
-        program.host
-        for program in design.programs()
-        if program.text and not is_voter(program.system) and program.watches in ("", store)
-    }
+    """Return the hosts of a site that a replica of a store may join, the most suitable first.
+
+    Those that run only voters, or failover managers of other stores, come before those that have
+    one of the store's own managers or voters beside another program.
+    """
+    occupied = set()
+    deciding = set()
+    servers = set()
+    for program in design.programs():
+        is_voting = is_voter(program.system)
+        if program.text and not is_voting and program.watches in ("", store):
+            occupied.add(program.host)
+        if program.text and (program.watches == store or (is_voting and not program.watches)):
+            deciding.add(program.host)
+        if program.system.stores_data and program.group == store:
+            servers.add(program.host)
+
+    busy = _find_busy_hosts(design)
     at_site = (host for host, spec in design.hosts.items() if spec.site == site)
-    return [host for host in at_site if host not in unsuitable]
+    suitable = [host for host in at_site if host not in occupied or host in deciding - servers]
+    return sorted(suitable, key=lambda host: (host in occupied, host in busy))
 
 
 def _choose_replica_host(
@@ -635,14 +648,11 @@ def _choose_replica_host(
 
     Returns the host's name, a description of its location, and the settings that add the host.
     """
-    busy_hosts = _find_busy_hosts(design)
-    witnesses = _list_witnesses(design, store, site)
-    if witnesses:
-        host = min(witnesses, key=lambda host: host in busy_hosts)
-        return host, f"on {host}", ()
+    if witnesses := _list_witnesses(design, store, site):
+        return witnesses[0], f"on {witnesses[0]}", ()
 
     host, setting = new_host(site)
-    if host in busy_hosts:  # An earlier change has added it.
+    if host in _find_busy_hosts(design):  # An earlier change has added it.
         host, setting = f"{host}-2", setting.replace(host, f"{host}-2", 1)
     return host, f"on a new host {describe_location(design, site)}", (setting,)
 
