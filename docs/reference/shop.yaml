@@ -149,3 +149,4 @@ endpoint:
 address:
   jobs-address: {hosts: [web01, web02]}
 constraints: {new-hosts: 1, new-sites: 0, keep: [network]}
+priorities: {lost-writes: 100}

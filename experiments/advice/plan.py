@@ -15,13 +15,14 @@ from sengu.experiments.advice.effects.free_plan import FreePlan, describe_free_p
 from sengu.experiments.advice.effects.missing_failover import MissingFailover
 from sengu.experiments.advice.effects.residual import Residual
 from sengu.experiments.advice.search.attempts import run_pass
-from sengu.experiments.advice.search.close_calls import add_close_safeguard
 from sengu.experiments.advice.search.companions import list_joint_steps
 from sengu.experiments.advice.search.confirmation import confirm_first, estimate_effect
+from sengu.experiments.advice.search.downtime_costs import add_downtime_costs
 from sengu.experiments.advice.search.dropping import find_reduced_harm
 from sengu.experiments.advice.search.fault_sample import FaultSample, draw_sample
 from sengu.experiments.advice.search.final_check import check_final_design
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.advice.search.free_safeguards import add_free_safeguards
 from sengu.experiments.advice.search.free_steps import (
     find_free_steps,
     forbid_purchases,
@@ -43,7 +44,7 @@ from sengu.experiments.advice.steps.ordering import sort_steps
 from sengu.experiments.advice.steps.step import PlanSteps, buys_anything, get_settings
 from sengu.experiments.advice.steps.vetoes import Veto, select_vetoes
 from sengu.experiments.assessment.candidates.errors import RemainingError
-from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.assessment.findings.finding import Finding
@@ -170,7 +171,8 @@ def search_plan(
     def show_draft(steps: PlanSteps) -> None:
         on_plan(AdvicePlan(_arrange(evaluator, steps)))
 
-    history = SearchHistory(original_s=weigh_year(sample.year), samples=[sample])
+    original_s = sample.priorities.weigh_year(sample.year)
+    history = SearchHistory(original_s, samples=[sample], priorities=sample.priorities)
     first = StepSearch(evaluator, sample, history, on_step=show_draft)
 
     with evaluator.reporter.stage(TRYING):
@@ -201,7 +203,7 @@ def search_plan(
         plan = _make_plan(evaluator, steps)
         return replace(
             plan,
-            steps=_add_reasons(search, plan.steps),
+            steps=add_downtime_costs(search, _add_reasons(search, plan.steps)),
             free=describe_free_plan(evaluator, free, plan.steps),
             vetoes=select_vetoes(history.vetoes, plan.settings),
             spare_parts=AlternativeParts(changes=spread_recipe.changes, options=recipe.options),
@@ -240,7 +242,7 @@ def _run_passes(
 
         revised = run_pass(search, plan.steps)
         if revised is None:
-            revised = add_close_safeguard(search, plan.steps)
+            revised = add_free_safeguards(search, plan.steps)
     return search, plan.steps
 
 
@@ -249,13 +251,15 @@ def search_unconfirmed(
 ) -> AdvicePlan:
     """Return the steps for a design without an annual estimate; only single faults judge them."""
     sample = FaultSample(evaluator, year=None)
-    history = SearchHistory(original_s=float(sample.measure(()).sum()), samples=[sample])
+    original_s = float(sample.measure(()).sum())
+    history = SearchHistory(original_s, samples=[sample], priorities=sample.priorities)
     search = StepSearch(evaluator, sample, history, lambda steps: on_plan(AdvicePlan(steps)))
 
     with evaluator.reporter.stage(IMPROVING):
         steps = add_required_steps(search, search.add_steps(end_constant_split(search)))
         while joint_step := next(list_joint_steps(search, steps), None):
             steps = add_required_steps(search, (*steps, joint_step))
+        steps = add_free_safeguards(search, steps) or steps
 
     with evaluator.reporter.stage(CLOSING):
         steps = check_final_design(search, sort_steps(evaluator, steps))

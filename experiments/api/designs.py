@@ -331,7 +331,7 @@ class Design(Loaded[DesignSpec]):
             return type(self)(self._document, [*kept, *settings], self.name)
 
     def _hash_spec(self) -> object:
-        return hash_design(self.spec), self.spec.constraints
+        return hash_design(self.spec), self.spec.constraints, self.spec.priorities
 
     @property
     def short_yaml(self) -> str:

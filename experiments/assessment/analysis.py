@@ -37,6 +37,7 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.estimator import OnProgress
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.decisions.priorities import read_priorities
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
@@ -149,7 +150,12 @@ def _explain_groups(
 
         if loss and group is loss.group:
             example = loss.choose_example(example)
-        annual = AnnualShare(group=group, totals=totals, long_splits_per_year=long_splits_per_year)
+        annual = AnnualShare(
+            group=group,
+            totals=totals,
+            long_splits_per_year=long_splits_per_year,
+            priorities=read_priorities(evaluator.design.spec),
+        )
         explanations.append(build_explanation(annual, example, evaluator))
     return explanations
 

@@ -39,4 +39,4 @@ def hash_design(design: DesignSpec) -> str:
     """Hash a design, unless it has scripts: they may read anything."""
     if design.scripts:
         raise Uncacheable("scripts")
-    return hash_spec(design, omit=(*PROSE_FIELDS, "constraints"))
+    return hash_spec(design, omit=(*PROSE_FIELDS, "constraints", "priorities"))

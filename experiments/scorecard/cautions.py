@@ -20,6 +20,8 @@ def describe_caution(caution: Caution, conclusion: Conclusion) -> str:
     match caution.kind:
         case "hypothetical":
             return describe_hypothetical(caution.settings)
+        case "priorities":
+            return f"Chosen by the priorities {conclusion.main.reference.priorities.text}."
         case "unattended":
             has_several = len({choice.profile for choice in conclusion.choices}) > 1
             profile = f"“{label_name(caution.names[0])}”" if has_several else "the profile"

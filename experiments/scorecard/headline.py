@@ -18,7 +18,6 @@ from sengu.experiments.estimate.conclusion.record import (
     Conclusion,
     OptionStep,
 )
-from sengu.experiments.estimate.conclusion.steps import weigh_summary
 from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.outcomes.comparison import Quantity, compare_results
@@ -197,7 +196,7 @@ class HeadlineWriter:
         step = self._main.steps[leader.name]
         gains = _list_deciding(step.gains)
         rivals = [each for each in self._main.rivals if each.start is leader]
-        runner_up = min(rivals, key=lambda each: weigh_summary(each.end.summary), default=None)
+        runner_up = min(rivals, key=lambda each: each.end.weighted_s, default=None)
         leads = {change.metric for change in runner_up.costs} if runner_up else set()
 
         gain = self._select([each for each in gains if each.metric in leads]) or self._select(gains)
@@ -256,10 +255,10 @@ class HeadlineWriter:
         if advice is None:
             return None
 
-        for step in sorted(self._main.rivals, key=lambda each: weigh_summary(each.end.summary)):
+        for step in sorted(self._main.rivals, key=lambda each: each.end.weighted_s):
             rival = step.end
             gains = set(advice.possible.get((rival.name, leader.name), ()))
-            is_lower = weigh_summary(rival.summary) < weigh_summary(leader.summary)
+            is_lower = rival.weighted_s < leader.weighted_s
             is_open = rival.name not in advice.unsafe and not _list_deciding(step.changes)
             if is_lower and is_open and not gains.isdisjoint(advice.evidence.counted):
                 return step

@@ -293,6 +293,7 @@ def _drop_stores(
         "description": "",
         "provenance": None,
         "constraints": None,
+        "priorities": None,
     }
     for key in {str(place[0]) for place in blocks}:
         entries = getattr(design, key)

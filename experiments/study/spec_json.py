@@ -30,7 +30,7 @@ Document = dict[str, Any]
 
 _DIFFERENCES_SHOWN: Final = 3
 _TEXTS: Final = ("title", "description", "source")
-_REMARKS: Final = ("provenance", "constraints")
+_REMARKS: Final = ("provenance", "constraints", "priorities")
 
 
 def study_to_document(study: Study) -> Document:

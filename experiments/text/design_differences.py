@@ -41,7 +41,7 @@ def list_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
 
 
 def list_goal_differences(first: DesignSpec, other: DesignSpec) -> list[str]:
-    """List the sections of ``other`` that differ, and affect only the advice: its constraints."""
+    """List the sections of ``other`` that differ, and affect only the advice."""
     before, after = (resolved_tree(design, brief=True) for design in (first, other))
     differences = []
     for section in sorted(DESCRIPTIVE - {*_REMARKS}):

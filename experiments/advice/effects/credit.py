@@ -217,7 +217,7 @@ def _measure_sample(
     amounts = []
     previous: Settings = ()
     for settings in designs:
-        harms_s = sample.measure(settings, previous, numbers)
+        harms_s = sample.measure_plainly(settings, previous, numbers)
         amounts.append(float(harms_s[:, column].sum()))
         previous = settings
     return amounts

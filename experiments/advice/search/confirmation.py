@@ -10,7 +10,6 @@ from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.assessment.differences.annual_effect import (
     AnnualEffect,
     price_hosts_s,
-    weigh_year,
 )
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Settings
@@ -50,7 +49,7 @@ def confirm_first(
         _veto_harmful_step(search, rejected=previous, shorter=steps)
         previous = steps
 
-        effect = AnnualEffect(before=search.sample.year, after=year)
+        effect = search.history.compare(before=search.sample.year, after=year)
         new_steps = list_new_steps(steps, earlier=start)
         if not is_worth_making(new_steps, effect, search.history.original_s):
             continue
@@ -76,8 +75,8 @@ def _veto_harmful_step(search: StepSearch, *, rejected: PlanSteps, shorter: Plan
 
     without = estimate_effect(search.evaluator, get_settings(shorter)).after
     with_step = estimate_effect(search.evaluator, get_settings(rejected)).after
-    effect = AnnualEffect(before=without, after=with_step)
-    if effect.is_ruinous or (effect.worse and effect.net_gain_s <= -MIN_GAIN_S):
+    effect = search.history.compare(before=without, after=with_step)
+    if effect.is_ruinous or (effect.has_loss and effect.net_gain_s <= -MIN_GAIN_S):
         search.history.reject(Veto(further[0].remedy.change, objection="harmful"))
 
 
@@ -94,7 +93,7 @@ def _pays_for_site(
 
     known = {fault.name for fault in search.sample.year.faults}
     new_faults = year.restrict_to(fault for fault in year.faults if fault.name not in known)
-    own_harm_s = weigh_year(new_faults)
+    own_harm_s = search.history.priorities.weigh_year(new_faults)
 
     # Later steps may share its price, but they must not do better without it.
     index = steps.index(site_step)
@@ -115,8 +114,8 @@ def is_worth_making(steps: Sequence[PlanStep], effect: AnnualEffect, original_s:
     ranked_steps = [step for step in steps if not step.is_required]
     if not ranked_steps:
         # Required steps and drops need no gain, as long as no harm rises.
-        return not effect.worse
+        return not effect.has_loss
 
     purchases = sum(step.purchases for step in ranked_steps)
     required_s = max(MIN_GAIN_S, price_hosts_s(purchases, original_s))
-    return bool(effect.better) and effect.net_gain_s >= required_s
+    return effect.has_gain and effect.net_gain_s >= required_s

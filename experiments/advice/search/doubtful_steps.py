@@ -1,7 +1,8 @@
 """Steps that must show their gain in annual estimates, since a sample is too small to judge them.
 
 One kind makes the loss of a host or site fatal. The other is a timer that seems to do harm in the
-changed design: faster detection can turn the brief faults of a new site into failovers.
+changed design: faster detection can turn the brief faults of a new site into failovers. A purchase
+is doubtful too if a priority above 1 magnifies the noise of the samples.
 """
 
 from typing import Final
@@ -16,9 +17,7 @@ from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, get_setting
 from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.assessment.differences.annual_effect import (
     HOST_GAIN_S,
-    AnnualEffect,
     Objection,
-    weigh_year,
 )
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
@@ -42,11 +41,14 @@ def drop_doubtful_step(search: StepSearch, steps: PlanSteps) -> PlanSteps | None
         if change.settings in history.proven:
             continue
 
-        if not (has_fatal_loss or change.kind == ChangeKind.TIMER):
+        may_be_noise = step.purchases > 0 and max(history.priorities) > 1 and not step.is_required
+        if not (may_be_noise or has_fatal_loss or change.kind == ChangeKind.TIMER):
             continue
 
         remainder = omit_step(search.evaluator, steps, index)
-        if remainder is None or not _is_doubtful(search, steps, index, remainder.settings):
+        if remainder is None:
+            continue
+        if not (may_be_noise or _may_do_harm(search, steps, index, remainder.settings)):
             continue
 
         objection = _find_objection(search, step, remainder.settings)
@@ -67,9 +69,9 @@ def seems_harmful(search: StepSearch, without: Settings) -> bool:
     return with_step_s - without_s > max(MIN_GAIN_S, ANNUAL_SHARE * with_step_s)
 
 
-def _is_doubtful(search: StepSearch, steps: PlanSteps, index: int, without: Settings) -> bool:
+def _may_do_harm(search: StepSearch, steps: PlanSteps, index: int, without: Settings) -> bool:
     """Return whether a step may do harm. Its own year has all of that, so a huge gain is safe."""
-    left_s = max(HOST_GAIN_S, weigh_year(search.sample.year))
+    left_s = max(HOST_GAIN_S, search.history.priorities.weigh_year(search.sample.year))
     if measure_first_gain_s(search, get_settings(steps), without) > _SAFE_RATIO * left_s:
         return False
 
@@ -90,14 +92,15 @@ def _find_objection(search: StepSearch, step: PlanStep, without: Settings) -> Ob
     large_gain_s = required_s + HOST_GAIN_S
 
     (rough_year,) = search.evaluator.years.estimate(without, rough=True)
-    effect = AnnualEffect(before=rough_year, after=year)
-    if effect.better and effect.net_gain_s >= large_gain_s:
+    effect = search.history.compare(before=rough_year, after=year)
+    if effect.has_gain and effect.net_gain_s >= large_gain_s:
         return ""
 
     # An estimate from whole years may be too imprecise to make even a large gain significant.
-    effect = AnnualEffect(before=estimate_effect(search.evaluator, without).after, after=year)
-    if effect.net_gain_s >= (required_s if effect.better else large_gain_s):
+    precise_year = estimate_effect(search.evaluator, without).after
+    effect = search.history.compare(before=precise_year, after=year)
+    if effect.net_gain_s >= (required_s if effect.has_gain else large_gain_s):
         return ""
     if effect.net_gain_s <= -MIN_GAIN_S:
         return "harmful"
-    return "costly" if effect.better and step.purchases else "negligible"
+    return "costly" if effect.has_gain and step.purchases else "negligible"

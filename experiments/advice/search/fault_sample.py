@@ -12,7 +12,6 @@ import numpy as np
 from sengu.experiments.advice.search.incident_sample import IncidentSample
 from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings
 from sengu.experiments.assessment.findings.weaknesses import screen_placements
@@ -20,6 +19,7 @@ from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
+from sengu.experiments.estimate.decisions.priorities import read_priorities
 from sengu.experiments.outcomes.consequences import Consequences
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.placements import INITIAL, Placement
@@ -65,7 +65,7 @@ class FaultSample(HarmSample):
     def __init__(
         self, evaluator: FixEvaluator, year: YearlyTotal | None, settings: Settings = ()
     ) -> None:
-        super().__init__(year, settings)
+        super().__init__(year, settings, read_priorities(evaluator.design.spec))
         self._evaluator = evaluator
         self.cases = list(_list_rated_faults(ChangedEvaluator(evaluator, settings)))
         self._per_year = np.array([case.per_year for case in self.cases])
@@ -73,7 +73,7 @@ class FaultSample(HarmSample):
         total_s = float(self.measure(settings, settings).sum())
         causes = {case.cause for case in self.cases}
         faults = [fault for fault in year.faults if fault.source.cause in causes] if year else []
-        annual_s = weigh_year(year.restrict_to(faults)) if year and faults else 0.0
+        annual_s = self.priorities.weigh_year(year.restrict_to(faults)) if year and faults else 0.0
         if total_s and annual_s:
             self._per_year *= annual_s / total_s
         self.exposures_s = self._per_year * to_seconds(evaluator.variants.lasts_ns)

@@ -1,12 +1,12 @@
 """The check of the final design against the unchanged one, in all single faults.
 
 A *weakness* is a lasting split brain, a large loss of writes or a lasting outage, in a fault that
-had none. The first two get a safeguard if there is one. Otherwise the step that is to blame is
-dropped: always for a split brain, and else unless it saves over a minute a year.
+had none, and that no free safeguard ends. A split brain gets a costlier safeguard if there is one.
+Otherwise the step that is to blame is dropped: always for a split brain, and else unless it saves
+over a minute a year.
 """
 
 from functools import partial
-from typing import Final
 
 from sengu.experiments.advice.search.confirmation import estimate_effect
 from sengu.experiments.advice.search.dropping import drop_steps, measure_marginal_gain_s
@@ -30,9 +30,6 @@ from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.results.margins import MANY_WRITES
-
-MAX_SAFEGUARDS: Final = 2
-"""Heuristic: a plan's safeguards against lost writes. Each needs a table and an annual estimate."""
 
 
 def check_final_design(search: StepSearch, steps: PlanSteps) -> PlanSteps:
@@ -77,16 +74,11 @@ def _remove_weakness(search: StepSearch, steps: PlanSteps) -> PlanSteps | None:
     for cost in _list_weaknesses(search.evaluator, get_settings(steps)):
         index = find_origin(search.evaluator, steps, cost)
         is_valuable = _saves_minute(search, steps, index)
-        is_split = cost.harm == "split brain"
 
-        if is_split or (cost.harm != "outage" and search.history.safeguards < MAX_SAFEGUARDS):
-            safeguard = _find_safeguard(search, steps, index, cost, is_valuable=is_valuable)
-            if safeguard:
-                if not is_split:
-                    search.history.safeguards += 1
+        if cost.harm == "split brain":
+            if safeguard := _find_safeguard(search, steps, index, cost, is_valuable=is_valuable):
                 return *steps, safeguard
 
-        if is_split:
             search.history.reject(Veto(steps[index].remedy.change, cost=cost))
             return _tidy(search, reapply_steps(search.evaluator, steps, omitted=index))
 
@@ -114,28 +106,26 @@ def _saves_over(search: StepSearch, steps: PlanSteps, index: int, harm_s: float)
 def _find_safeguard(
     search: StepSearch, steps: PlanSteps, index: int, cost: Regression, *, is_valuable: bool
 ) -> PlanStep | None:
-    """Return a further step that removes the cost of the one at ``index``, and adds little harm.
+    """Return a further step that ends the split brain of the one at ``index``.
 
-    Only for a step that ``is_valuable`` may it add a minute a year. Against a split brain, for
-    which that step would be dropped, it may add as much as the step saves, and buy a host.
+    For a step that ``is_valuable``, it may add as much harm as that saves, and buy a host.
     """
     limit_s = MIN_GAIN_S
     if is_valuable:
         limit_s = max(HOST_GAIN_S, ANNUAL_SHARE * search.measure_left_s(steps))
 
-    saves_step = is_valuable and cost.harm == "split brain"
     stores = set(cost.outcome.trial_of(cost.harm).stores_of(cost.harm))
     removes = partial(removes_cost, search.evaluator, cost=cost)
 
     for change in list_safeguards(search, steps, removes, stores):
         step = make_step(search.apply(steps), change)
-        if step.purchases and not saves_step:
+        if step.purchases and not is_valuable:
             continue
 
         added_s = search.measure_left_s((*steps, step)) - search.measure_left_s(steps)
-        if added_s > limit_s and not (saves_step and _saves_over(search, steps, index, added_s)):
+        if added_s > limit_s and not (is_valuable and _saves_over(search, steps, index, added_s)):
             continue
-        if not saves_step and _is_harmful(search, get_settings(steps), step.settings, limit_s):
+        if not is_valuable and _is_harmful(search, get_settings(steps), step.settings, limit_s):
             continue
 
         if is_valuable:
@@ -185,10 +175,10 @@ def _is_harmful(search: StepSearch, before: Settings, after: Settings, limit_s: 
         return False
 
     effect = _estimate_change(search, before, after)
-    return bool(effect.worse) and -effect.net_gain_s > limit_s
+    return effect.has_loss and -effect.net_gain_s > limit_s
 
 
 def _estimate_change(search: StepSearch, before: Settings, after: Settings) -> AnnualEffect:
     old_year = estimate_effect(search.evaluator, before).after
     new_year = estimate_effect(search.evaluator, after).after
-    return AnnualEffect(before=old_year, after=new_year)
+    return search.history.compare(before=old_year, after=new_year)

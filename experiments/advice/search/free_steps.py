@@ -18,7 +18,6 @@ from sengu.experiments.advice.steps.final_table import name_fatal_harms, screen_
 from sengu.experiments.advice.steps.omission import omit_step, reapply_steps, remove_step
 from sengu.experiments.advice.steps.ordering import sort_steps
 from sengu.experiments.advice.steps.step import PlanSteps, buys_anything, get_settings
-from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.models.assembly.design.constraints import ConstraintsSpec
@@ -44,14 +43,15 @@ def find_free_steps(first: StepSearch, steps: PlanSteps) -> PlanSteps:
     # The later samples have the faults of hosts and sites that this design lacks.
     settings = get_settings(free)
     sample = draw_sample(evaluator, estimate_effect(evaluator, settings).after, settings)
-    history = replace(first.history.copy(), samples=[first.sample, sample], safeguards=0)
+    history = replace(first.history.copy(), samples=[first.sample, sample])
     search = StepSearch(evaluator, sample, history)
 
     free = _drop_harmful_steps(search, free, independent=_list_independent_changes(steps))
     if _may_split(evaluator, get_settings(free)):
         free = check_final_design(search, free)
 
-    effect = estimate_effect(evaluator, get_settings(free))
+    year = estimate_effect(evaluator, get_settings(free)).after
+    effect = history.compare(before=first.sample.year, after=year)
     return free if free and is_worth_making(free, effect, history.original_s) else ()
 
 
@@ -59,10 +59,10 @@ def is_worth_buying(search: StepSearch, steps: PlanSteps, *, free: PlanSteps) ->
     """Return whether some steps gain their price, and clearly, over the steps without purchases."""
     free_year = estimate_effect(search.evaluator, get_settings(free)).after
     year = estimate_effect(search.evaluator, get_settings(steps)).after
-    effect = AnnualEffect(before=free_year, after=year)
+    effect = search.history.compare(before=free_year, after=year)
 
     price_s = sum(step.purchases for step in steps) * search.history.host_price_s
-    return bool(effect.better) and effect.net_gain_s >= price_s
+    return effect.has_gain and effect.net_gain_s >= price_s
 
 
 def _list_independent_changes(steps: PlanSteps) -> list[ProposedChange]:

@@ -29,6 +29,7 @@ from sengu.experiments.estimate.annual.sampling import Injection, PointSequence
 from sengu.experiments.estimate.annual.setup import Setup
 from sengu.experiments.estimate.annual.sources import IncidentSource, list_sources
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.estimate.decisions.priorities import Priorities, read_priorities
 from sengu.experiments.outcomes.placements import Placement, locate_masters
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.experiments.spec.profile import ProfileSpec
@@ -131,7 +132,7 @@ class IncidentSample(HarmSample):
     cases: list[Case]
 
     def __init__(self, evaluator: FixEvaluator, year: YearlyTotal, settings: Settings = ()) -> None:
-        super().__init__(year, settings)
+        super().__init__(year, settings, read_priorities(evaluator.design.spec))
         self._design = evaluator.variants.require(Scenario(settings))
         self._evaluator = evaluator
         self._sources: dict[_Layout, dict[str, IncidentSource]] = {}
@@ -145,7 +146,7 @@ class IncidentSample(HarmSample):
 
     def _draw(self, year: YearlyTotal, rows: Sequence[_Row]) -> None:
         """Choose the cases, and the annual rate that each stands for."""
-        probabilities = _choose_probabilities(rows)
+        probabilities = _choose_probabilities(rows, self.priorities)
         stream = Streams(self._evaluator.seeds.start, 0).stream("fixes", "sample")
         counts = draw_systematically(probabilities, SIZE, shift=stream.uniform_at(0))
 
@@ -165,7 +166,7 @@ class IncidentSample(HarmSample):
         # In another state, an incident can do far more harm. It must not outweigh the others.
         expected_s = self._per_year * [row.harms_s.sum() for row in drawn]
         limits_s = np.maximum(expected_s, expected_s.mean())
-        replayed_s = self.measure(self.settings, self.settings).sum(axis=1)
+        replayed_s = self.measure_plainly(self.settings, self.settings).sum(axis=1)
         excessive = replayed_s > limits_s
         self._per_year[excessive] *= limits_s[excessive] / replayed_s[excessive]
         self.exposures_s = self._per_year * [row.exposure_s for row in drawn]
@@ -356,14 +357,16 @@ def _inject_for(source: IncidentSource, lasts_s: float, nonce: int) -> Injection
     return Injection(source.name, quantile, (), nonce)
 
 
-def _choose_probabilities(rows: Sequence[_Row]) -> Floats:
+def _choose_probabilities(rows: Sequence[_Row], priorities: Priorities) -> Floats:
     """Return the probability with which each row is drawn.
 
     Small harms and causes get more than their share, since they are what the first changes leave.
     To that end, each is divided by the square root of its total.
     """
     rates = np.array([row.per_year for row in rows])
-    annual_s = rates[:, np.newaxis] * np.array([row.harms_s for row in rows])
+    # A harm that counts less is still sampled, so that its finding is credited to the right step.
+    factors = np.maximum(priorities, 1.0)
+    annual_s = rates[:, np.newaxis] * np.array([row.harms_s for row in rows]) * factors
     totals_s = annual_s.sum(axis=0)
     importance = (annual_s / np.sqrt(1 + totals_s)).sum(axis=1)
 

@@ -95,7 +95,7 @@ def select_avoidable(sample: HarmSample, design: DesignSpec, harms_s: Floats) ->
     column = list(WEIGHTS_S).index(DOWNTIME)
     for number, case in enumerate(sample.cases):
         if design.sites[0] in case.targets:
-            avoidable_s[number, column] -= sample.exposures_s[number]
+            avoidable_s[number, column] -= sample.priorities.downtime * sample.exposures_s[number]
     return avoidable_s.clip(min=0)
 
 

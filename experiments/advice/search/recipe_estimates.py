@@ -20,8 +20,8 @@ from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.advice.steps.ordering import sort_steps
 from sengu.experiments.advice.steps.step import PlanSteps, count_purchases, get_settings, make_steps
 from sengu.experiments.advice.steps.vetoes import adds_constant_split
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year, read_levels
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 
@@ -91,14 +91,15 @@ def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
         return without_site
 
     with_site = _complete_steps(search, recipe)
-    gain_s = without_site_s - _estimate_harm_s(search, with_site)
-    return with_site if gain_s >= price_s else without_site
+    before, after = (_estimate_year(search, steps) for steps in (without_site, with_site))
+    effect = search.history.compare(before=before, after=after)
+    return with_site if effect.net_gain_s >= price_s else without_site
 
 
 def _project_harm_s(sample: HarmSample, settings: Settings) -> float:
     """Return the weighted harm of a sample's year, plus what other overrides add in the sample."""
     added_s = sample.measure(settings, sample.settings) - sample.measure(sample.settings)
-    return weigh_year(sample.year) + float(added_s.sum())
+    return sample.priorities.weigh_year(sample.year) + float(added_s.sum())
 
 
 def _complete_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
@@ -113,7 +114,9 @@ def _complete_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
     return steps
 
 
+def _estimate_year(search: StepSearch, steps: PlanSteps) -> YearlyTotal:
+    return estimate_effect(search.evaluator, get_settings(steps)).after
+
+
 def _estimate_harm_s(search: StepSearch, steps: PlanSteps) -> float:
-    if not steps:
-        return search.history.original_s
-    return weigh_year(estimate_effect(search.evaluator, get_settings(steps)).after)
+    return search.history.priorities.weigh_year(_estimate_year(search, steps))

@@ -9,9 +9,16 @@ from sengu.experiments.advice.steps.vetoes import adds_constant_split
 from sengu.experiments.assessment.candidates.changes import candidate_fixes, select_involved
 from sengu.experiments.assessment.candidates.redundancy import preserve_redundancy
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import ChangeKind, ProposedChange
 
 _PROTECTIVE_KINDS: Final = ChangeKind.PROTECTION, ChangeKind.WRITE_GUARD
+
+
+def list_protective_changes(design: DesignSpec) -> list[ProposedChange]:
+    """Return the changes that may prevent a split brain or a loss of writes."""
+    changes = candidate_fixes(design, ("split brain", "lost writes"))
+    return [each for each in changes if each.against != "outage" or each.kind in _PROTECTIVE_KINDS]
 
 
 def list_safeguards(
@@ -36,10 +43,8 @@ def list_safeguards(
         settings = current.add(change.settings)
         return succeeds(settings) and not adds_constant_split(search.evaluator, settings)
 
-    changes = candidate_fixes(design, ("split brain", "lost writes"))
-    for change in select_involved(design, changes, stores):
-        protects = change.against != "outage" or change.kind in _PROTECTIVE_KINDS
-        if protects and helps(change):
+    for change in select_involved(design, list_protective_changes(design), stores):
+        if helps(change):
             redundant = preserve_redundancy(current, change, helps)
             if redundant:
                 yield redundant

@@ -7,7 +7,8 @@ from typing import ClassVar, Protocol
 import numpy as np
 
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S, Floats
-from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
+from sengu.experiments.results.metrics import DOWNTIME
 lazy from sengu.experiments.assessment.differences.variants import Settings
 lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
 
@@ -28,6 +29,7 @@ class HarmSample(ABC):
     """Some cases with their annual rates, which can be replayed in changed designs.
 
     A harm is a vector with the entries of `WEIGHTS_S`, each weighted as seconds of downtime.
+    `measure` applies the ``priorities`` on top of that.
 
     Attributes:
         settings: the overrides of the design from which it was drawn.
@@ -39,8 +41,11 @@ class HarmSample(ABC):
     has_overlaps: ClassVar[bool] = True
     """Whether it can show the harm of overlapping faults, which some changes alone reduce."""
 
-    def __init__(self, year: YearlyTotal | None, settings: Settings) -> None:
+    def __init__(
+        self, year: YearlyTotal | None, settings: Settings, priorities: Priorities = NO_PRIORITIES
+    ) -> None:
         self.settings = settings
+        self.priorities = priorities
         self.cases = []
         self.exposures_s: Floats = np.zeros(0)
         self._year = year
@@ -66,6 +71,19 @@ class HarmSample(ABC):
 
         ``numbers`` are indices into ``cases``, by default all. For ``base``, see `replay`.
         """
+        weighted: Floats = self.measure_plainly(settings, base, numbers) * self.priorities
+        return weighted
+
+    def measure_downtime(
+        self, settings: Settings, base: Settings = (), numbers: Sequence[int] | None = None
+    ) -> Floats:
+        """Return the annual downtime of each case, whatever its priority."""
+        return self.measure_plainly(settings, base, numbers)[:, list(WEIGHTS_S).index(DOWNTIME)]
+
+    def measure_plainly(
+        self, settings: Settings, base: Settings = (), numbers: Sequence[int] | None = None
+    ) -> Floats:
+        """Like `measure`, but without the priorities."""
         if numbers is None:
             numbers = range(len(self.cases))
         settings = self._spell(settings)
@@ -75,24 +93,6 @@ class HarmSample(ABC):
         rates = self._per_year[list(numbers), np.newaxis]
         annual: Floats = rates * harms.reshape(-1, len(WEIGHTS_S))
         return annual
-
-    def list_long_splits(self) -> list[int]:
-        """Return the indices of the cases with a long split brain in the sample's own design."""
-        self.measure(self.settings, self.settings)
-        numbers = range(len(self.cases))
-        return [number for number in numbers if self._has_long_split(self.settings, number)]
-
-    def count_long_splits(
-        self, settings: Settings, base: Settings, numbers: Sequence[int]
-    ) -> float:
-        """Return the long split brains a year in some cases; the arguments are as for `measure`."""
-        self.measure(settings, base, numbers)
-        splits = [number for number in numbers if self._has_long_split(settings, number)]
-        return float(self._per_year[splits].sum())
-
-    def _has_long_split(self, settings: Settings, number: int) -> bool:
-        weighted_s = self._harms[self._spell(settings), number][list(WEIGHTS_S).index(SPLIT_BRAIN)]
-        return bool(weighted_s > WEIGHTS_S[SPLIT_BRAIN] * LONG_SPLIT_BRAIN_S)
 
     def replay(self, requests: Mapping[Settings, Iterable[int]], base: Settings) -> None:
         """Simulate some cases with each of some valid overrides, on all workers.

@@ -23,11 +23,12 @@ class PlanStep(NamedTuple):
         completed_by: the number of a later step that removes its most serious cost; or 0.
         reduced_harm: the name of the annual harm that it reduces most, given all other steps.
         annual_cost: for a step that an annual estimate has judged alone, what rises; a clause.
+        downtime_without_s: if it clearly raises the annual downtime, that of all other steps.
         fixed_rules: for a step against errors of `sengu check`, the names of their rules.
         shortens_failover: it is a step against a slow failover.
-        cures_losses: it is a step against the last fatal losses of hosts or sites.
+        cures_losses: it is a safeguard against the fatal loss of a host or site.
         survives_restart: it is a step against a restart that disarms a failover manager.
-        is_safeguard: it is a step against a weakness that another step adds.
+        is_safeguard: it is a step against a grave harm of a single fault.
         has_final_costs: its costs are only those that the design with all steps has.
         joint_fix: for a fix that pays only with companions, and for each of these, its overrides.
     """
@@ -37,6 +38,7 @@ class PlanStep(NamedTuple):
     example: StepExample | None
     completed_by: int = 0
     annual_cost: str = ""
+    downtime_without_s: float | None = None
     fixed_rules: tuple[str, ...] = ()
     shortens_failover: bool = False
     cures_losses: bool = False
@@ -48,14 +50,8 @@ class PlanStep(NamedTuple):
 
     @property
     def is_required(self) -> bool:
-        """Whether it needs no annual gain; see ``required_steps.py`` and ``final_check.py``."""
-        aims = (
-            self.fixed_rules,
-            self.shortens_failover,
-            self.cures_losses,
-            self.survives_restart,
-            self.is_safeguard,
-        )
+        """Whether it needs no annual gain; see ``required_steps.py`` and ``free_safeguards.py``."""
+        aims = (self.fixed_rules, self.shortens_failover, self.survives_restart, self.is_safeguard)
         return any(aims)
 
     @property

@@ -10,6 +10,7 @@ from sengu.experiments.estimate.annual.amounts import format_mean
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.estimate.decisions.materiality import judge_harm
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
 from sengu.experiments.estimate.decisions.recommendation import Recommendation, recommend
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_percent, format_seconds
@@ -46,11 +47,6 @@ def measure_year(year: YearlyTotal, harm: Metric) -> float:
     return year.distribution.quantile_s(0.95)
 
 
-def weigh_year(year: YearlyTotal) -> float:
-    """Return all harm of a year, as seconds of downtime."""
-    return sum(weight * year.mean_of(harm) for harm, weight in WEIGHTS_S.items())
-
-
 def price_hosts_s(hosts: int, total_s: float) -> float:
     """Return the annual gain that justifies new hosts, in a design with this weighted harm."""
     return hosts * min(HOST_GAIN_S, HOST_GAIN_SHARE * total_s)
@@ -74,11 +70,36 @@ class AnnualEffect(NamedTuple):
 
     before: YearlyTotal
     after: YearlyTotal
+    priorities: Priorities = NO_PRIORITIES
+
+    @property
+    def years(self) -> tuple[YearlyTotal, YearlyTotal]:
+        """Both estimates."""
+        return self.before, self.after
 
     @property
     def net_gain_s(self) -> float:
-        """The weighted sum of the reductions of all harms, in seconds a year."""
-        return sum(weight * self._reduction(harm) for harm, weight in WEIGHTS_S.items())
+        """The weighted sum of the reductions of all harms, in seconds a year.
+
+        A factor above 1 applies only to a clear change, since it would magnify the noise too.
+        """
+        gain_s = 0.0
+        for harm, weight_s in WEIGHTS_S.items():
+            factor = self.priorities.get_factor(harm)
+            if factor > 1 and judge_harm(harm, self.before, self.after) in ("unknown", "small"):
+                factor = 1.0
+            gain_s += factor * weight_s * self._reduction(harm)
+        return gain_s
+
+    @property
+    def has_gain(self) -> bool:
+        """Whether a harm that counts is `better`."""
+        return any(map(self.priorities.get_factor, self.better))
+
+    @property
+    def has_loss(self) -> bool:
+        """Whether a harm that counts is `worse`."""
+        return any(map(self.priorities.get_factor, self.worse))
 
     @property
     def is_ruinous(self) -> bool:

@@ -81,7 +81,7 @@ class YearCache:
         self, settings: Settings, on_progress: OnProgress = lambda share: None
     ) -> AnnualEffect:
         """Like `confirm`, but sample on if no split brain was seen and its bound says little."""
-        before, after = self.confirm(settings, on_progress)
+        before, after = self.confirm(settings, on_progress).years
         risk = after.risk()
         if is_unseen(risk) and (risk.high or 0.0) > WIDE_RISK_BOUND:
             after = self._estimate_quickly(settings, read_levels(before)[:LONG], on_progress)

@@ -5,7 +5,6 @@ from typing import NamedTuple
 
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, is_negligible
-from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.results.margins import MANY_WRITES, NOTEWORTHY
 from sengu.experiments.results.metrics import WRITES_LOST
@@ -188,9 +187,10 @@ def _find_main_source(findings: Sequence[Finding], harm: HarmKind) -> _HarmSourc
         if harm != "outage" and is_negligible(harm, finding.annual.totals):
             continue
 
-        weighted_s = WEIGHTS_S[METRIC_OF_HARM[harm]] * finding.amounts[harm]
+        weight_s = finding.annual.priorities.get_weight_s(METRIC_OF_HARM[harm])
+        weighted_s = weight_s * finding.amounts[harm]
         sources.append(_HarmSource(finding=finding, weighted_s=weighted_s))
-    return max(sources, key=lambda source: source.weighted_s, default=None)
+    return max(sources, key=lambda source: source.finding.amounts[harm], default=None)
 
 
 def _is_worth_listing(finding: Finding) -> bool:

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM, HarmGroup
-from sengu.experiments.estimate.annual.harm import WEIGHTS_S
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.metrics import SPLIT_BRAIN, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.wording import formatter_for
@@ -23,6 +23,7 @@ class AnnualShare(NamedTuple):
         kind: the verb of a single fault, such as ``hang``; faults of a profile may share it.
         short_event: ``event`` in the words of the outcome table, if they differ.
         long_splits_per_year: the long split brains of the whole design, which make up its risk.
+        priorities: those of the design.
     """
 
     group: HarmGroup
@@ -33,6 +34,7 @@ class AnnualShare(NamedTuple):
     kind: str = ""
     short_event: str = ""
     long_splits_per_year: float = 0.0
+    priorities: Priorities = NO_PRIORITIES
 
     @property
     def groups(self) -> tuple[HarmGroup, ...]:
@@ -82,7 +84,8 @@ class AnnualShare(NamedTuple):
     @property
     def weighted_s(self) -> float:
         """Its harm in a year, as seconds of downtime."""
-        return sum(WEIGHTS_S[METRIC_OF_HARM[group.harm]] * group.amount for group in self.groups)
+        weight_s = self.priorities.get_weight_s
+        return sum(weight_s(METRIC_OF_HARM[group.harm]) * group.amount for group in self.groups)
 
     def share_of(self, harm: HarmKind) -> float:
         """Return its share of the design's annual total of a harm, from 0 to 1."""

@@ -17,6 +17,7 @@ from sengu.experiments.config_files.inputs.drafts.build import draft_yaml, list_
 from sengu.experiments.config_files.inputs.reports import format_counts, format_finding_lines
 from sengu.experiments.config_files.programs.application.path_rules import LOOSE_END_RULES
 from sengu.experiments.display.rendering import Verbatim, width
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, read_priorities
 from sengu.experiments.spec.errors import SpecError
 
 MAX_LINES: Final = 5
@@ -30,10 +31,14 @@ def format_design(design: Design, *, everything: bool) -> Iterator[str]:
     """Yield a design's description and its errors, or those of the files behind a draft."""
     if design.deployment is not None:
         yield from format_files(design.deployment, everything=everything)
-        return
+    else:
+        describe = describe_design if everything else introduce_design
+        yield wrap_description(describe(design))
 
-    describe = describe_design if everything else introduce_design
-    yield wrap_description(describe(design))
+    if (priorities := read_priorities(design.spec)) != NO_PRIORITIES:
+        yield f"Findings and changes follow the priorities {priorities.text}."
+    if design.deployment is not None:
+        return
 
     errors = []
     for violation in check_design(design):

@@ -86,7 +86,7 @@ def _is_clear(harm: Metric, effect: AnnualEffect) -> bool:
 def _format_times(metric: Metric, effect: AnnualEffect, today: YearlyTotal) -> tuple[str, str]:
     """Write two values as the scorecard does."""
     amounts = fit_unit(metric, [float(today.estimate(metric) or 0.0)])._replace(has_one_unit=False)
-    before, after = (write_level(year.estimate(metric), amounts) for year in effect)
+    before, after = (write_level(year.estimate(metric), amounts) for year in effect.years)
     return before, after
 
 
@@ -95,11 +95,11 @@ def _describe_mean(
 ) -> AnnualChange:
     if harm == WRITES_LOST:
         # A loss of all data has a frequency, as in the annual table.
-        before, after = map(_format_total_losses, effect)
+        before, after = map(_format_total_losses, effect.years)
         if before != after:
             return AnnualChange("losses of all data", before, after, is_better)
 
-    before, after = (_format_mean(year, harm, long_s) for year in effect)
+    before, after = (_format_mean(year, harm, long_s) for year in effect.years)
     return AnnualChange(harm.name, before, after, is_better)
 
 

@@ -8,7 +8,7 @@ from sengu.experiments.commands.tune.search import TuningGoal
 from sengu.experiments.commands.tune.timeouts import STEPS
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.results.margins import NEGLIGIBLE
-from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS, WEIGHTED_HARM
+from sengu.experiments.results.metrics import DOWNTIME, FAILOVERS_NEEDLESS
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.experiments.simulation.trials.waits import find_master_hosts
 from sengu.models.assembly.design.design import DesignSpec
@@ -53,7 +53,7 @@ def select_choices(
         changes = sum(
             a != b for a, b in zip(candidate.values, evaluator.current_values, strict=True)
         )
-        return round(candidate.wait_s), changes, candidate.mean_of(WEIGHTED_HARM)
+        return round(candidate.wait_s), changes, candidate.weigh_s()
 
     fastest = min(candidates, key=sort_key)
     calm = [

@@ -71,7 +71,8 @@ class TuningGoal:
         if self.excess(candidate) != self.excess(other):
             return self.excess(candidate) < self.excess(other)
         if not self.at_most:
-            return judge_harm(WEIGHTED_HARM, other, candidate) == "better"
+            before, after = map(self.baseline.priorities.apply, (other, candidate))
+            return judge_harm(WEIGHTED_HARM, before, after) == "better"
         savings = [b - a for a, b in zip(candidate.waits_s, other.waits_s, strict=True)]
         is_significant = fmean(savings) > _SIGNIFICANCE_Z * stdev(savings) / sqrt(len(savings))
         waits_s = fmean(other.waits_s), fmean(candidate.waits_s)

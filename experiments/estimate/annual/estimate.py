@@ -78,8 +78,8 @@ class YearlyFault(NamedTuple):
         """The seconds a year in which the service is down or split."""
         return self.mean_of(TROUBLE)
 
-    def scaled(self, factor: float) -> YearlyFault:
-        """Return the same incidents at ``factor`` times the rate."""
+    def scaled(self, factor: float | Floats) -> YearlyFault:
+        """Return the same incidents at ``factor`` times the rate, or with a factor on each harm."""
         return self._replace(
             mean=factor * self.mean,
             errors=factor * self.errors,

@@ -6,8 +6,8 @@ from typing import Final
 
 from sengu.experiments.estimate.analysis.sweep.grid import parse_numeric_values
 from sengu.experiments.estimate.conclusion.record import Caution, Choice, ComparedOption
-from sengu.experiments.estimate.conclusion.steps import weigh_summary
-from sengu.experiments.estimate.decisions.materiality import is_material, weigh
+from sengu.experiments.estimate.decisions.materiality import is_material
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
 from sengu.experiments.results.metrics import DETECTION_TIME, DOWNTIME, HARM
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
@@ -27,6 +27,9 @@ def list_cautions(points: SweptPoints, choice: Choice) -> Iterator[Caution]:
     unreal = [points.hypothetical.get(option.name, {}) for option in choice.options]
     if settings := {**each for each in unreal}:
         yield Caution("hypothetical", settings=settings)
+
+    if choice.leader and choice.reference.priorities != NO_PRIORITIES:
+        yield Caution("priorities")
 
     inputs = points.find_inputs((choice.leader or choice.reference).summary)
     if inputs and _is_unattended(inputs):
@@ -77,16 +80,18 @@ def _doubt_gain(points: SweptPoints, choice: Choice) -> Caution | None:
 
     rival = choice.step.start if choice.leader is choice.step.end else choice.step.end
     own = choice.leader.summary
-    gain_s = weigh_summary(rival.summary) - weigh_summary(own)
+    gain_s = rival.weighted_s - choice.leader.weighted_s
     if rival in choice.equals or gain_s < 0:
         return None  # The choice does not rest on less weighted harm.
     if gain_s < SMALL_GAIN_S:
         return Caution("small")
 
     inputs = points.find_inputs(own)
-    if inputs and _measure_stuck_gain_s(points, own, rival.summary) > gain_s / 2:
+    priorities = rival.priorities
+    stuck_gain_s = _measure_stuck_gain_s(points, own, rival.summary) if inputs else 0.0
+    if priorities.downtime * stuck_gain_s > gain_s / 2:
         return Caution("stuck")
-    if inputs and (causes := _list_deciding_guesses(inputs, own, rival.summary)):
+    if inputs and (causes := _list_deciding_guesses(inputs, own, rival.summary, priorities)):
         return Caution("guessed", names=causes)
     return None
 
@@ -95,7 +100,7 @@ def _measure_stuck_gain_s(points: SweptPoints, own: DesignSummary, other: Design
     """Return how much less downtime a point has with clients that stay on an old master."""
     shares = points.estimates.measure_stuck_shares()
     own_s, other_s = (
-        shares.get(each.point, 0.0) * weigh(DOWNTIME, float(each.estimate(DOWNTIME) or 0.0))
+        shares.get(each.point, 0.0) * DOWNTIME.scale * float(each.estimate(DOWNTIME) or 0.0)
         for each in (own, other)
     )
     return other_s - own_s
@@ -145,15 +150,15 @@ def _read_timers(design: DesignSpec) -> dict[tuple[str, ...], int]:
 
 
 def _list_deciding_guesses(
-    inputs: StudyPoint, own: DesignSummary, other: DesignSummary
+    inputs: StudyPoint, own: DesignSummary, other: DesignSummary, priorities: Priorities
 ) -> list[str]:
     """Return the faults with guessed rates, if most of the gain over ``other`` comes from them."""
     gains_s = defaultdict[str, float](float)
     for metric in HARM:
         for cause, part in other.by_origin(metric).items():
-            gains_s[cause] += weigh(metric, part.estimate)
+            gains_s[cause] += priorities.weigh(metric, part.estimate)
         for cause, part in own.by_origin(metric).items():
-            gains_s[cause] -= weigh(metric, part.estimate)
+            gains_s[cause] -= priorities.weigh(metric, part.estimate)
 
     faults = inputs.profile.faults
     gaining = [cause for cause, gain_s in gains_s.items() if gain_s > 0]

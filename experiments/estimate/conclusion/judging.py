@@ -17,7 +17,6 @@ from sengu.experiments.estimate.conclusion.steps import (
     build_step,
     measure_harm_s,
     read_options,
-    weigh_summary,
 )
 from sengu.experiments.estimate.decisions.lead import sort_by_harm
 from sengu.experiments.estimate.decisions.recommendation import Recommendation, recommend
@@ -107,13 +106,15 @@ def _recommend(
         unsafe = []
 
     def rank(option: ComparedOption) -> tuple[float, str]:
-        return weigh_summary(option.summary), option.name
+        return option.weighted_s, option.name
 
     first = min(real, key=lambda each: (each.name != today, each.name in unsafe, rank(each)))
     others = sorted((option for option in real if option is not first), key=rank)
     candidates = [first, *others][: MAX_CANDIDATES if points.names else None]
     compared = [option.summary.point for option in candidates]
-    return recommend(points.estimates, compared, decided, unsafe=unsafe)
+    return recommend(
+        points.estimates, compared, decided, unsafe=unsafe, priorities=first.priorities
+    )
 
 
 def _gives_up_site(points: SweptPoints, today: ComparedOption, option: ComparedOption) -> bool:
@@ -123,7 +124,7 @@ def _gives_up_site(points: SweptPoints, today: ComparedOption, option: ComparedO
 
     sites = set(points.inputs[today.name].design.sites)
     before, after = (sites.intersection(points.losses[each.name].fatal) for each in (today, option))
-    gain_s = weigh_summary(today.summary) - weigh_summary(option.summary)
+    gain_s = today.weighted_s - option.weighted_s
     return len(after) > len(before) and gain_s <= _SITE_GAIN_S
 
 

@@ -9,8 +9,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
 from sengu.experiments.estimate.decisions.recommendation import Recommendation
-from sengu.experiments.results.metrics import FAILOVERS_TRUE, Metric
+from sengu.experiments.results.metrics import FAILOVERS_TRUE, HARM, Metric
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.summary import DesignSummary
 
@@ -23,7 +24,14 @@ nothing can be chosen, because only rates vary, or because the real program has 
 """
 
 CautionKind = Literal[
-    "hypothetical", "unattended", "unpunished", "small", "stuck", "guessed", "uncertain"
+    "hypothetical",
+    "priorities",
+    "unattended",
+    "unpunished",
+    "small",
+    "stuck",
+    "guessed",
+    "uncertain",
 ]
 
 
@@ -40,6 +48,7 @@ class ComparedOption:
         fatal_hosts: the hosts after whose death users stay down.
         later_fatal_hosts: those after whose death they do so only after a failover.
         leaves_users_down: whether another option survives one of the first deaths.
+        priorities: those of the reference.
     """
 
     summary: DesignSummary
@@ -50,6 +59,14 @@ class ComparedOption:
     fatal_hosts: Sequence[str] = ()
     later_fatal_hosts: Sequence[str] = ()
     leaves_users_down: bool = False
+    priorities: Priorities = NO_PRIORITIES
+
+    @property
+    def weighted_s(self) -> float:
+        """Its weighted harm, in seconds a year."""
+        means = {metric: self.summary.estimate(metric) for metric in HARM}
+        amounts = [(metric, mean.estimate_or_bound) for metric, mean in means.items() if mean]
+        return sum(self.priorities.weigh(metric, amount) for metric, amount in amounts)
 
     @property
     def name(self) -> str:
@@ -150,10 +167,10 @@ class Caution(NamedTuple):
     """A reason not to rely on a choice.
 
     Attributes:
-        kind: an option has a setting that no program offers; nobody is on call; an option reacts
-            faster, under a profile that cannot punish that; the gain is small; most of the gain
-            comes from clients that are stuck on an old master, or from guessed rates; or rates are
-            uncertain.
+        kind: an option has a setting that no program offers; the reference states priorities;
+            nobody is on call; an option reacts faster, under a profile that cannot punish that; the
+            gain is small; most of the gain comes from clients that are stuck on an old master, or
+            from guessed rates; or rates are uncertain.
         names: the profile without operators, or the guessed faults.
         settings: the paths of the hypothetical settings, each with the program that lacks it.
         downtime: the range of the reference's annual downtime under uncertain rates.

@@ -7,11 +7,10 @@ from sengu.experiments.estimate.analysis.sweep.changes import SweptPoints
 from sengu.experiments.estimate.analysis.sweep.metrics import SIDE_METRICS, TRIAL_METRICS
 from sengu.experiments.estimate.conclusion.record import Change, ComparedOption, Loss, OptionStep
 from sengu.experiments.estimate.decisions.lead import loses_failover
-from sengu.experiments.estimate.decisions.materiality import weigh
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, read_priorities
 from sengu.experiments.estimate.decisions.recommendation import HEADLINE, Recommendation
 from sengu.experiments.results.metrics import (
     DOWNTIME,
-    HARM,
     LONG_SPLIT_BRAIN_S,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
@@ -32,6 +31,8 @@ def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Co
     reference = points.find_reference(group)
     unreal = [points.hypothetical.get(summary.design, {}) for summary in group]
     later_fatal_hosts = points.outages.later_fatal_hosts if points.outages else {}
+    inputs = points.find_inputs(reference)
+    priorities = read_priorities(inputs.design) if inputs else NO_PRIORITIES
 
     options = []
     for summary, settings in zip(group, unreal, strict=True):
@@ -57,6 +58,7 @@ def read_options(points: SweptPoints, group: Sequence[DesignSummary]) -> list[Co
             fatal_hosts=points.outages.list_fatal_hosts(name) if points.outages else (),
             later_fatal_hosts=later_fatal_hosts.get(name, ()),
             leaves_users_down=points.leaves_users_down(name),
+            priorities=priorities,
         )
         options.append(option)
     return options
@@ -148,23 +150,18 @@ def _rank(step: OptionStep, changes: Sequence[Change], decided: Metric | None) -
     return sorted(marked, key=measure, reverse=True)
 
 
-def weigh_summary(summary: DesignSummary) -> float:
-    """Return the weighted harm of a point, in seconds a year."""
-    means = {metric: summary.estimate(metric) for metric in HARM}
-    return sum(weigh(metric, mean.estimate_or_bound) for metric, mean in means.items() if mean)
-
-
 def measure_harm_s(step: OptionStep, change: Change) -> float:
     """Return a change as seconds of downtime; a risk counts as its share of the split brain."""
     before = float(change.before or 0.0)
     after = float(change.after or 0.0)
     if change.metric.total != SPLIT_BRAIN_RISK:
-        return weigh(change.metric, abs(after - before))
+        return step.start.priorities.weigh(change.metric, abs(after - before))
 
     ends = (step.start.summary, step.end.summary)
     split_brain_s = max(float(summary.estimate(SPLIT_BRAIN) or 0.0) for summary in ends)
     per_risk_s = split_brain_s / (max(before, after) or 1.0)
-    return abs(after - before) * max(per_risk_s, LONG_SPLIT_BRAIN_S)
+    harm_s = abs(after - before) * max(per_risk_s, LONG_SPLIT_BRAIN_S)
+    return step.start.priorities.split_brain * harm_s
 
 
 def _list_doubts(advice: Recommendation, step: OptionStep) -> Iterator[Change]:

@@ -17,7 +17,8 @@ from collections.abc import Collection, Mapping, Sequence
 from itertools import permutations
 from typing import NamedTuple
 
-from sengu.experiments.estimate.decisions.materiality import is_material, weigh
+from sengu.experiments.estimate.decisions.materiality import is_material
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
@@ -70,6 +71,7 @@ class Evidence:
         reference: the first design, from which every change counts.
         metrics: the metrics that are compared.
         decided: the metric of ``--decide``, if any. Every significant difference in it is decisive.
+        priorities: weigh the harms against each other.
         counted: the metrics that decide dominance: ``decided`` alone, or else all of them.
         gains: for each ``(design, other)``, how much less of each metric the design has.
         better: the significant advantages.
@@ -84,7 +86,9 @@ class Evidence:
         points: Mapping[str, Point],
         metrics: Sequence[Metric],
         decided: Metric | None,
+        priorities: Priorities = NO_PRIORITIES,
     ) -> None:
+        self.priorities = priorities
         self.estimates = estimates
         self.points = points
         self.designs = list(points)
@@ -175,6 +179,7 @@ class Evidence:
         if middle <= 0 or not is_material(metric, middle, self.mean_of(metric, other)):
             return False
 
+        weigh = self.priorities.weigh
         others_gains = self.gains[other, design].items()
         sure_s = sum(weigh(harm, max(0.0, each.low or 0.0)) for harm, each in others_gains)
         return weigh(metric, middle) > sure_s

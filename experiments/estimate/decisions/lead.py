@@ -7,7 +7,7 @@ has. Annual means hardly show such a loss, so a safe design leads even if anothe
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from sengu.experiments.estimate.decisions.materiality import is_material, weigh
+from sengu.experiments.estimate.decisions.materiality import is_material
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     HARM,
@@ -130,6 +130,7 @@ def sort_by_harm(evidence: Evidence, designs: Sequence[str]) -> list[str]:
 
 def weigh_design(evidence: Evidence, design: str) -> float:
     """Return a design's weighted harm, in seconds a year."""
+    weigh = evidence.priorities.weigh
     return sum(weigh(metric, evidence.mean_of(metric, design)) for metric in HARM)
 
 
@@ -143,7 +144,7 @@ def _does_more_harm(evidence: Evidence, design: str, leader: str) -> bool:
         low = excess.low
         if low is None:
             low = -evidence.mean_of(metric, leader)  # A harm cannot fall below 0.
-        excess_low_s += weigh(metric, low)
+        excess_low_s += evidence.priorities.weigh(metric, low)
 
     level_min = weigh_design(evidence, design) / 60
     excess_min = level_min - weigh_design(evidence, leader) / 60

@@ -7,11 +7,9 @@ Commands only word the `Judgement`.
 
 from typing import Final
 
-from sengu.experiments.estimate.annual.harm import WEIGHTS_S
 from sengu.experiments.results.margins import NEGLIGIBLE, Judgement, Margin
 from sengu.experiments.results.metrics import (
     DOWNTIME,
-    HARM,
     SPLIT_BRAIN,
     SPLIT_BRAIN_RISK,
     WORST_YEAR,
@@ -34,13 +32,6 @@ _ANNUAL_AMOUNTS: Final = {
 
 FIRST_YEAR_S: Final = Margin(share=0.2, amount=30.0)
 """Heuristic: the margin between the downtime of the first year and the annual mean."""
-
-
-def weigh(metric: Metric, amount: float) -> float:
-    """Return an amount of a harm as seconds of downtime; 0 for any other metric."""
-    if metric not in HARM:
-        return 0.0
-    return WEIGHTS_S[metric] * metric.scale * amount
 
 
 def is_material(metric: Metric, difference: float, level: float) -> bool:

@@ -16,6 +16,7 @@ from sengu.experiments.estimate.decisions.dominance import (
     list_dominating,
 )
 from sengu.experiments.estimate.decisions.lead import Lead, find_lead, sort_by_harm
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
 from sengu.experiments.results.metrics import (
     CLASS_DOWN,
     DOWNTIME,
@@ -119,15 +120,16 @@ def recommend(
     decided: Metric | None = None,
     *,
     unsafe: Collection[str] = (),
+    priorities: Priorities = NO_PRIORITIES,
 ) -> Recommendation:
     """Recommend one of two or more points of one profile, or explain the trade-off.
 
     ``decided`` is the metric of ``--decide``, in which every significant difference counts.
     Every change counts from the first point, and ``unsafe`` are the designs that lose one of its
-    failovers.
+    failovers. In a trade-off, the ``priorities`` decide which design leads.
     """
     points_by_name = {design: (design, profile) for design, profile in points}
-    evidence = Evidence(estimates, points_by_name, _choose_metrics(decided), decided)
+    evidence = Evidence(estimates, points_by_name, _choose_metrics(decided), decided, priorities)
     designs = evidence.designs
 
     undominated = [design for design in designs if not evidence.list_dominating(design)]

@@ -29,6 +29,7 @@ from sengu.experiments.text.advice.before_after import (
     group_by_store,
 )
 from sengu.experiments.text.advice.error_line import count_error_needs
+from sengu.experiments.text.advice.proposals import describe_downtime_costs
 from sengu.experiments.text.advice.remaining import describe_missing_failover
 from sengu.experiments.text.outcomes.cell_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.text.outcomes.frequency import describe_time_share
@@ -88,6 +89,7 @@ def _describe_worse(outlook: Outlook, plan: AdvicePlan) -> Iterator[str]:
     if plan.residual is None:
         return
 
+    yield from describe_downtime_costs(plan)
     if plan.residual.trade_off:
         yield plan.residual.trade_off
     for remaining in plan.residual.errors:

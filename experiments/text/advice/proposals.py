@@ -7,8 +7,10 @@ from sengu.experiments.assessment.differences.annual_effect import OBJECTIONS
 from sengu.experiments.assessment.differences.regressions import list_costs
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.differences.variants import Settings
-from sengu.experiments.estimate.annual.amounts import write_downtime
+from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.phrases import join_words, pluralise
+from sengu.experiments.results.metrics import DOWNTIME
+from sengu.experiments.results.wording import formatter_for
 from sengu.experiments.text.advice.error_line import describe_errors
 lazy from sengu.experiments.advice.effects.free_plan import FreePlan
 lazy from sengu.experiments.advice.plan import AdvicePlan
@@ -173,6 +175,18 @@ def _describe_step(step: PlanStep, earlier: Sequence[PlanStep]) -> Iterator[str]
         if hosts.intersection(other.remedy.change.new_hosts):
             yield f"It shares the new host of step {number}."
             return
+
+
+def describe_downtime_costs(plan: AdvicePlan) -> Iterator[str]:
+    """Yield a sentence for each step that clearly raises the annual downtime."""
+    if plan.effect is None:
+        return
+
+    with_all = format_mean(plan.effect.after, DOWNTIME)
+    for number, step in enumerate(plan.steps, 1):
+        if step.downtime_without_s is not None:
+            without = formatter_for(DOWNTIME)(step.downtime_without_s)
+            yield f"Step {number} raises the downtime from {without} to {with_all} a year."
 
 
 def describe_vetoes(plan: AdvicePlan) -> Iterator[tuple[str, str]]:

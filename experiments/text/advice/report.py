@@ -15,6 +15,7 @@ from sengu.experiments.text.advice.before_after import QUICK
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     count_purchases,
+    describe_downtime_costs,
     describe_steps,
     describe_unchanged_errors,
     describe_unfixed,
@@ -60,6 +61,7 @@ def format_changes(
             yield _format_effect(plan.effect)
         if plan.effect and plan.effect.cost:
             yield wrap_item(f"Cost: per year, {plan.effect.cost}.")
+        yield from map(wrap_item, describe_downtime_costs(plan))
 
         if plan.residual:
             for sentence in describe_residual(plan.residual, everything=everything):

@@ -10,6 +10,7 @@ from sengu.models.application.block import ApplicationGroupSpec
 from sengu.models.assembly.design.blocks import HostSpec, NetworkSpec
 from sengu.models.assembly.design.checks import check_design
 from sengu.models.assembly.design.constraints import ConstraintsSpec
+from sengu.models.assembly.design.priorities import PrioritiesSpec
 from sengu.models.assembly.design.provenance import ProvenanceSpec
 from sengu.models.base.people.operator import OperatorSpec
 from sengu.models.base.spec.base import Name, StrictModel
@@ -39,7 +40,7 @@ from sengu.models.script.blocks import AddressSpec, Scripts
 from sengu.models.sentinel.spec import SentinelSpec
 from sengu.models.vip_manager.spec import VipManagerSpec
 
-DESCRIPTIVE: Final = frozenset({"title", "description", "provenance", "constraints"})
+DESCRIPTIVE: Final = frozenset({"title", "description", "provenance", "constraints", "priorities"})
 """The keys of a design that no simulation reads."""
 
 
@@ -149,6 +150,8 @@ class DesignSpec(StrictModel):  # noqa: PLW1641 - its tables are not hashable
     """
     constraints: ConstraintsSpec | None = None
     """What the recommended changes may buy, and what they must leave as it is."""
+    priorities: PrioritiesSpec | None = None
+    """How much each harm matters to the advice, and to the choice between designs."""
 
     def __eq__(self, other: object) -> bool:
         """Return whether two designs are equal. The order of keys counts only in `line_order`."""

@@ -20,12 +20,12 @@ import sengu
 from sengu.experiments.advice.search.disarmed_failovers import list_disarming_chains
 from sengu.experiments.advice.steps.step import list_paid_hosts
 from sengu.experiments.api.designs import Design
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.assessment.verdict.survival import judge_losses
 from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.experiments.outcomes.placements import INITIAL, reached_placements
 from sengu.experiments.spec.catalogue import read_path
 from sengu.models.base.changes import merge_settings
@@ -102,7 +102,7 @@ def estimate(original_path: str, profile: str, path: str, settings: tuple[str, .
     return Result(
         design=path,
         settings=settings,
-        harm_s=round(weigh_year(year), 1),
+        harm_s=round(NO_PRIORITIES.weigh_year(year), 1),
         added_hosts=len(list_paid_hosts(design.spec)) - len(list_paid_hosts(original)),
         added_sites=len(design.spec.sites) - len(original.sites),
         fatal_losses=list_fatal_losses(design),

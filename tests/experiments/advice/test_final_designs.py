@@ -9,12 +9,13 @@ from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.search.recipe import build_recipe, name_change, omit_parts
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.tiebreakers import list_monitor_moves
-from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.differences.violations import count_violations
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from tests.support.paths import ROOT
 
 DESIGNS = Path(__file__).parent / "designs"
@@ -162,9 +163,9 @@ def test_the_advice_is_no_worse_than_a_known_design(path, rates):
     choices = advise(path, profile).settings, KNOWN_GOOD[path.stem]
     advised, known = (Design.of(path, settings).spec for settings in choices)
     assert advised.sites == known.sites
-    assert advised == known or weigh_year(estimate_year(advised, profile)) < 1.15 * weigh_year(
-        estimate_year(known, profile)
-    )
+    assert advised == known or NO_PRIORITIES.weigh_year(
+        estimate_year(advised, profile)
+    ) < 1.15 * NO_PRIORITIES.weigh_year(estimate_year(known, profile))
 
 
 @pytest.mark.slow

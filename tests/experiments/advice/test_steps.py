@@ -20,13 +20,13 @@ from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.candidates.changes import proposed_changes, undoes
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.differences.variants import BASELINE
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.estimate.annual_study import estimate_year
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.text.advice.proposals import (
     describe_steps,
@@ -81,7 +81,7 @@ def test_the_steps_remove_most_harm_with_any_seed(faults):
     plan = faults._plan
     other = estimate_year(Design.of(SHOP, plan.settings).spec, CUTS, seed=7)
     assert len(plan.steps) > 1
-    assert weigh_year(other) < 0.1 * weigh_year(plan.effect.before)
+    assert NO_PRIORITIES.weigh_year(other) < 0.1 * NO_PRIORITIES.weigh_year(plan.effect.before)
     printed, true = (year.interval_of("total_downtime_s") for year in (plan.effect.after, other))
     assert printed.low <= true.high and true.low <= printed.high
     costs = [*step.remedy.regressions for step in plan.steps]
@@ -119,7 +119,7 @@ def test_a_harmful_last_step_is_dropped(faults):
     good = "applications.web.readiness-check={fail-open: yes}"
     steps = make_steps(faults._evaluator, good, "applications.web.stores.shop.write-rate=9000/s")
     sample = IncidentSample(faults._evaluator, faults._year)
-    history = SearchHistory(original_s=weigh_year(faults._year), samples=[sample])
+    history = SearchHistory(original_s=NO_PRIORITIES.weigh_year(faults._year), samples=[sample])
     search = StepSearch(faults._evaluator, sample, history)
     attempts = _shorten(search, steps, start=())
     assert confirm_first(search, start=(), attempts=attempts) == steps[:1]
@@ -184,7 +184,7 @@ def test_the_sample_has_the_harm_of_overlapping_faults():
     year = estimate_year(SHOP.spec, profile, rough=True)
     sample = IncidentSample(FixEvaluator(SHOP, map, profile=profile), year)
     pairs = [number for number, case in enumerate(sample.cases) if case.second]
-    assert 0.5 < sample.measure((), (), pairs).sum() / weigh_year(year) < 1.5
+    assert 0.5 < sample.measure((), (), pairs).sum() / NO_PRIORITIES.weigh_year(year) < 1.5
 
 
 def test_the_cheapest_of_nearly_equal_changes_wins():

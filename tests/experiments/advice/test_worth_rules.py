@@ -4,8 +4,9 @@ import pytest
 
 from sengu.experiments.advice.search.confirmation import is_worth_making
 from sengu.experiments.advice.steps.step import PlanStep
-from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.remedy import Remedy
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
 
@@ -59,4 +60,4 @@ ERROR_FIX = make_step(hosts=1, fixed_rules=("a-rule",))
 )
 def test_steps_are_worth_making_if_their_gain_pays_for_them(steps, effect, expected):
     """A plan would buy a host for nothing, or drop a change that clearly helps."""
-    assert is_worth_making(steps, effect, weigh_year(effect.before)) is expected
+    assert is_worth_making(steps, effect, NO_PRIORITIES.weigh_year(effect.before)) is expected

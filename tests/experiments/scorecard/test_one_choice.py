@@ -11,7 +11,7 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.decisions.materiality import weigh
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     FAILOVERS_FALSE,
@@ -206,7 +206,7 @@ def test_a_design_that_loses_a_failover_never_leads(generated, error):
     assert designs["d0"][1] or not designs[advice.lead.leader][1]
 
     def weigh_design(name):
-        return sum(weigh(metric, mean) for metric, mean in designs[name][0].items())
+        return sum(NO_PRIORITIES.weigh(metric, mean) for metric, mean in designs[name][0].items())
 
     leader = advice.lead.leader
     for rival in safe:

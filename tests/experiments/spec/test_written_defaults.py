@@ -52,6 +52,7 @@ DESIGNS = {
     "implied-dns": CALLER % "[api]" + "names: {dnsmasq: {version: '2.85'}}",
     "template": CALLER % "{api: consul-template}",
     "implied-template": CALLER % "[api]" + "names: {hosts: [web]}",
+    "priorities": HOSTS + "redis: [a, b]\npriorities: {lost-writes: 100}\n" + WEB,
     "constraints": HOSTS + "redis: [a, b]\nconstraints: {new-sites: 0}\n" + WEB,
     "script": HOSTS + "redis: [a, b]\nscripts: {watch: {hosts: [c]}}\n" + WEB,
 }
@@ -70,6 +71,7 @@ BLOCKS_THAT_EXIST = {
     "operator.swaps": "a duty",
     "provenance": "the record of a draft",
     "constraints": "limits of the advice",
+    "priorities": "weights of the advice",
 }
 """The optional blocks outside tables, each with what its presence says to exist.
 

@@ -388,6 +388,6 @@ def test_an_unknown_system_lists_the_supported_ones() -> None:
     with pytest.raises(SpecError, match="the supported systems are redis, sentinel") as error:
         parse_spec(text, "x.yaml", DesignSpec)
     general = {"title", "description", "provenance", "hosts", "network", "names", "hosts_file"}
-    general |= {"applications", "address", "scripts", "operator", "constraints"}
+    general |= {"applications", "address", "scripts", "operator", "constraints", "priorities"}
     for block in DesignSpec.model_fields.keys() - general:
         assert block.replace("_", "-") in str(error.value)

@@ -6,13 +6,12 @@ import pytest
 
 from sengu.experiments.advice.search import confirmation
 from sengu.experiments.advice.search.confirmation import _pays_for_site, is_worth_making
+from sengu.experiments.advice.search.forward_pass import SearchHistory
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import year_with
-
-HOST_PRICE_S = 60
 
 
 def make_step(name, **purchases):
@@ -66,7 +65,7 @@ def test_a_new_site_pays_its_price_and_its_own_harm(
     search = SimpleNamespace(
         sample=SimpleNamespace(cases=[object()] if has_cases else [], year=make_year(old=5000)),
         evaluator=None,
-        history=SimpleNamespace(host_price_s=HOST_PRICE_S),
+        history=SearchHistory(original_s=5000, samples=[]),
         measure_left_s=lambda steps: left_s[len(steps)],
     )
     monkeypatch.setattr(confirmation, "measure_marginal_gain_s", lambda *_: marginal_gain_s)
@@ -116,7 +115,7 @@ def test_a_single_later_step_gets_its_annual_cost(monkeypatch, new_steps, has_co
     search = SimpleNamespace(
         evaluator=None,
         sample=SimpleNamespace(cases=[], year=before),
-        history=SimpleNamespace(original_s=1100),
+        history=SearchHistory(original_s=1100, samples=[]),
     )
     attempts = [(SETTING, *new_steps)]
     *_, last = confirmation.confirm_first(search, start=(SETTING,), attempts=attempts)

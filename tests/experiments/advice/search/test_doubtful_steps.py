@@ -15,9 +15,11 @@ from sengu.experiments.advice.search.safeguards import list_safeguards
 from sengu.experiments.advice.steps.step import get_settings, make_steps
 from sengu.experiments.advice.steps.vetoes import Veto
 from sengu.experiments.api.designs import Design
-from sengu.experiments.assessment.differences.annual_effect import AnnualEffect, weigh_year
+from sengu.experiments.assessment.differences import annual_effect
+from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, Priorities
 from sengu.models.base.system import ChangeKind, ProposedChange
 from tests.support.single_faults import year_with
 
@@ -65,6 +67,28 @@ def test_a_step_that_gives_up_a_site_must_pay(without_s, is_kept):
     else:
         assert get_settings(fewer_steps) == PERSIST.settings
         assert [veto.objection for veto in search.history.vetoes] == ["negligible"]
+
+
+@pytest.mark.parametrize(("sampled_without_s", "is_kept"), [(1200, True), (1000, False)])
+def test_a_gain_of_ten_times_the_rest_needs_no_estimate(sampled_without_s, is_kept):
+    """Each safeguard against a frequent split brain would cost one more annual estimate."""
+    search, steps = make_pass([GUARD], without_s=104, sampled_without_s=sampled_without_s)
+    assert (drop_doubtful_step(search, steps) is None) == is_kept
+
+
+@pytest.mark.parametrize(
+    ("factor", "is_clear", "is_kept"), [(1, False, True), (1000, False, False), (1000, True, True)]
+)
+def test_a_large_priority_buys_nothing_for_noise(factor, is_clear, is_kept, monkeypatch):
+    """Four lost writes less, in two noisy estimates, would pay for a site."""
+    monkeypatch.setattr(annual_effect, "judge_harm", lambda *_: "better" if is_clear else "unknown")
+    search, steps = make_pass([SITE], without_s=100)
+    search.history.priorities = Priorities(lost_writes=factor)
+    without = year_with(total_downtime_s=100, writes_lost=4)
+    search.evaluator.years.estimate = lambda *_, rough: [without]
+    search.evaluator.years.confirm = lambda *_: AnnualEffect(without, without)
+
+    assert (drop_doubtful_step(search, steps) is None) == is_kept
 
 
 @pytest.mark.parametrize(("without_s", "is_kept"), [(340, True), (130, False)])
@@ -138,4 +162,4 @@ def test_the_timers_of_a_moved_monitor_do_no_harm():
     design = Design.of(DESIGNS / "billing.yaml")
     plan = advise(design, "two-regions")
     assert plan.steps[-1].remedy.change.kind == ChangeKind.TIMER
-    assert weigh_year(plan.effect.after) < 400
+    assert NO_PRIORITIES.weigh_year(plan.effect.after) < 400

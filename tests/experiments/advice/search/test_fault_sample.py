@@ -5,10 +5,10 @@ import pytest
 import sengu
 from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.search.fault_sample import FaultSample
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.estimate.annual.distribution import DrawnYears
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from tests.support.single_faults import HOST_CRASHES, year_with
 
 SLOW = """
@@ -28,8 +28,8 @@ def test_the_sample_has_the_harm_of_the_year_and_every_placement():
     year = year_with(total_downtime_s=40)
     sample = FaultSample(evaluator, year)
 
-    assert sample.measure(()).sum() == pytest.approx(weigh_year(year))
-    assert sample.measure(FAST).sum() < weigh_year(year) / 2
+    assert sample.measure(()).sum() == pytest.approx(NO_PRIORITIES.weigh_year(year))
+    assert sample.measure(FAST).sum() < NO_PRIORITIES.weigh_year(year) / 2
     assert {case.sources for case in sample.cases} == {(f"crash {host}",) for host in "abcw"}
 
 
@@ -53,7 +53,10 @@ def test_a_design_with_a_script_gets_steps():
     plan = advise(design, {"faults": {"crash": CRASH}})
 
     assert FAST[0] in plan.settings
-    assert weigh_year(plan.effect.after) < weigh_year(plan.effect.before) / 2
+    assert (
+        NO_PRIORITIES.weigh_year(plan.effect.after)
+        < NO_PRIORITIES.weigh_year(plan.effect.before) / 2
+    )
 
 
 @pytest.mark.slow
@@ -82,4 +85,7 @@ def test_a_design_without_a_failover_gets_steps():
     )
 
     assert sengu.Design.of(design, plan.settings).spec.sentinel
-    assert weigh_year(plan.effect.after) < weigh_year(plan.effect.before) / 4
+    assert (
+        NO_PRIORITIES.weigh_year(plan.effect.after)
+        < NO_PRIORITIES.weigh_year(plan.effect.before) / 4
+    )

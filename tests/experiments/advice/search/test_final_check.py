@@ -97,15 +97,16 @@ def test_a_step_and_its_costly_safeguard_stay_or_go_together(cost_s, is_kept, is
     assert not list_split_brains(search, steps)
 
 
-@pytest.mark.parametrize(("harm", "is_bought"), [("split brain", True), ("lost writes", False)])
-def test_a_safeguard_buys_a_host_only_against_a_split_brain(harm, is_bought, monkeypatch):
-    """A user would buy a host because one trial happened to lose a thousand writes."""
+@pytest.mark.parametrize("is_valuable", [True, False])
+def test_a_safeguard_buys_a_host_only_for_a_valuable_step(is_valuable, monkeypatch):
+    """A user would buy a host to keep a step that saves a few seconds a year."""
     replica = ProposedChange("replica", ("hosts.d={}", "redis.kv.replicas=[b, c, d]"))
     monkeypatch.setattr(final_check, "list_safeguards", lambda *_: [replica])
     _, search = check(CAUTIOUS, {})
     trial = SimpleNamespace(stores_of=lambda harm: ["kv"])
-    cost = SimpleNamespace(harm=harm, outcome=SimpleNamespace(trial_of=lambda harm: trial))
-    assert bool(final_check._find_safeguard(search, (), 0, cost, is_valuable=True)) == is_bought
+    cost = SimpleNamespace(harm="split brain", outcome=SimpleNamespace(trial_of=lambda harm: trial))
+    safeguard = final_check._find_safeguard(search, (), 0, cost, is_valuable=is_valuable)
+    assert bool(safeguard) == is_valuable
 
 
 @pytest.mark.parametrize(("gain_s", "is_guarded"), [(200, False), (3000, True)])

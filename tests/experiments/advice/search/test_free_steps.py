@@ -1,9 +1,8 @@
-"""The plan without purchases, and the safeguard that wins a close call."""
+"""The plan without purchases."""
 
 from pathlib import Path
 from types import SimpleNamespace
 
-import numpy as np
 import pytest
 
 from sengu.experiments.advice.effects.free_plan import (
@@ -11,8 +10,7 @@ from sengu.experiments.advice.effects.free_plan import (
     list_new_losses,
     list_omitted_steps,
 )
-from sengu.experiments.advice.search import close_calls
-from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
+from sengu.experiments.advice.search.forward_pass import SearchHistory
 from sengu.experiments.advice.search.free_steps import forbid_purchases, is_worth_buying
 from sengu.experiments.advice.steps.omission import reapply_steps
 from sengu.experiments.advice.steps.step import get_settings, make_steps
@@ -107,42 +105,3 @@ def test_a_purchase_must_gain_clearly_over_the_free_plan(downtime_s, is_bought):
 
     search = SimpleNamespace(evaluator=evaluator, history=SearchHistory(720, samples=[]))
     assert is_worth_buying(search, whole, free=whole[:1]) == is_bought
-
-
-@pytest.mark.parametrize(
-    ("change", "harm_s", "added_s", "risk", "is_added"),
-    [
-        (GUARD, 300, 50, 0.01, True),
-        (GUARD, 300, 70, 0.01, False),
-        (GUARD, 3000, 250, 0.01, True),
-        (GUARD, 3000, 350, 0.01, False),
-        (GUARD, 300, 0, 0.08, False),
-        (combine(GUARD, NEW_HOST), 300, 0, 0.01, False),
-    ],
-)
-def test_ending_a_split_brain_wins_a_close_call(
-    change, harm_s, added_s, risk, is_added, monkeypatch
-):
-    """A risk of 14 % would stay, because its split brains weigh less than a minute of downtime."""
-
-    def year(downtime_s, p_split):
-        estimate = year_with(total_downtime_s=downtime_s)
-        return SimpleNamespace(
-            risk=lambda: SimpleNamespace(estimate=p_split),
-            mean_of=estimate.mean_of,
-            reduction=lambda harm, other: estimate.reduction(harm, other.estimate),
-            estimate=estimate,
-        )
-
-    evaluator = make_evaluator()
-    evaluator.years.confirm = lambda *_: SimpleNamespace(after=year(harm_s + added_s, risk))
-    sample = SimpleNamespace(
-        settings=(),
-        year=year(harm_s, 0.14),
-        list_long_splits=lambda: [0],
-        measure=lambda *_: np.zeros((1, 3)),
-    )
-    monkeypatch.setattr(close_calls, "list_safeguards", lambda *_: [change])
-
-    search = StepSearch(evaluator, sample, SearchHistory(original_s=harm_s, samples=[sample]))
-    assert bool(close_calls.add_close_safeguard(search, ())) == is_added

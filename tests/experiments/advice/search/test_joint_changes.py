@@ -4,8 +4,8 @@ import pytest
 
 import sengu
 from sengu.experiments.advice.advise import plan_changes
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.commands.faults.answer import analyse_design
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 
 UNANIMOUS = """
 hosts: {a: east, b: west, c: north}
@@ -74,4 +74,7 @@ def test_automatic_failover_is_advised_with_its_companions() -> None:
     assert "Enable automatic failover of db in Orchestrator" in main
     assert "Fence the old master" in main
     assert not plan.residual.errors
-    assert weigh_year(plan.effect.after) < weigh_year(plan.effect.before) / 2
+    assert (
+        NO_PRIORITIES.weigh_year(plan.effect.after)
+        < NO_PRIORITIES.weigh_year(plan.effect.before) / 2
+    )

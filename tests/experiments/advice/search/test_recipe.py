@@ -9,7 +9,6 @@ import pytest
 import sengu
 from sengu.experiments.advice.advise import plan_changes
 from sengu.experiments.advice.search import recipe_estimates
-from sengu.experiments.advice.search.dropping import drop_step
 from sengu.experiments.advice.search.forward_pass import SearchHistory, StepSearch
 from sengu.experiments.advice.search.incident_sample import Case
 from sengu.experiments.advice.search.recipe import NEW_SITE, build_recipe, omit_parts
@@ -20,11 +19,11 @@ from sengu.experiments.advice.steps.step import get_settings
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.candidates.changes import candidate_fixes, proposed_changes
 from sengu.experiments.assessment.candidates.first_failover import list_fatal_deaths
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.violations import count_violations
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.estimate.annual.sampling import Injection
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.models.base.system import ProposedChange
 from sengu.models.redis.spec import RedisSpec
@@ -63,12 +62,13 @@ def make_changes(*settings):
 def choose_site(search, monkeypatch, *, rough_s, with_site_s, without_site_s):
     """Return the overrides that stay, given the recipe's rough year and the two full estimates."""
 
-    def estimate_harm_s(search, steps):
-        return with_site_s if MOVE in get_settings(steps) else without_site_s
+    def estimate_year(search, steps):
+        harm_s = with_site_s if MOVE in get_settings(steps) else without_site_s
+        return year_with(total_downtime_s=harm_s)
 
     recipe = prune_recipe(search, build_recipe(search.evaluator))
     monkeypatch.setattr(recipe_estimates, "_project_harm_s", lambda *_: rough_s)
-    monkeypatch.setattr(recipe_estimates, "_estimate_harm_s", estimate_harm_s)
+    monkeypatch.setattr(recipe_estimates, "_estimate_year", estimate_year)
     monkeypatch.setattr(recipe_estimates, "add_required_steps", lambda search, steps: steps)
     return get_settings(recipe_estimates.choose_site(search, recipe))
 
@@ -204,40 +204,6 @@ def test_a_design_without_a_sample_gets_that_of_its_recipe():
     assert search.history.samples[-1].settings == recipe.settings
 
 
-@pytest.mark.parametrize(
-    ("monitor", "writes_cost_s", "is_advised"),
-    [("ops", 0.0, True), ("ops", 0.3, True), ("ops", 60.0, False), ("db1", 0.0, False)],
-    ids=[
-        "the old master returns writable",
-        "the sample loses five more writes",
-        "the sample loses a thousand more writes",
-        "the monitor dies with the master",
-    ],
-)
-def test_a_setting_that_leaves_no_fatal_loss_is_a_step(monitor, writes_cost_s, is_advised):
-    """A rare loss would stay fatal for want of one setting, or that setting would be in vain."""
-
-    def measure(settings, base=(), numbers=None):
-        return np.array([[100.0, 0.0, writes_cost_s if settings else 0.0]])
-
-    design = parse_design(f"""
-        hosts: {{east: [db1, web1], west: [db2, web2], north: [ops]}}
-        mysql: {{db: [db1, db2]}}
-        mysqlfailover:
-          monitor: {{host: {monitor}, force: yes, tcp-retries2: 5, tcp-syn-retries: 2}}
-        consul: [db1, db2, ops]
-        applications:
-          web: {{instances: [web1, web2], stores: {{db: {{resolver: consul, read-timeout: 5s}}}}}}
-    """)
-    search = make_search(design)
-    search.sample.measure = measure
-    steps = add_required_steps(search, ())
-    assert [step.cures_losses for step in steps] == [True] * is_advised
-    if is_advised:
-        assert "mysql.db.read-only=yes" in steps[0].settings
-        assert drop_step(search, steps) is None
-
-
 def make_old_design(sentinels):
     return parse_design(f"""
         hosts: [a, b, c, d]
@@ -310,6 +276,6 @@ def test_one_host_and_one_site_give_the_textbook_result(name, seed):
     findings = faults._analysis.findings
     advice = plan_changes(faults._evaluator, findings, faults._year, with_details=False)
     assert advice.purchases == (1, 1)
-    assert weigh_year(advice.effect.after) < 45
+    assert NO_PRIORITIES.weigh_year(advice.effect.after) < 45
     assert not advice.residual.survival.losses
     assert find_alternative(faults._evaluator, advice.spare_parts, advice.steps) is None

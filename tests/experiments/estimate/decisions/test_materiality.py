@@ -6,7 +6,8 @@ import sengu
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.commands.board.year import describe_yearly_change
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.estimate.decisions.materiality import judge_harm, may_gain, weigh
+from sengu.experiments.estimate.decisions.materiality import judge_harm, may_gain
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.experiments.results.margins import Margin, judge_trials
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WORST_YEAR, WRITES_LOST
 from tests.support.single_faults import year_with
@@ -103,4 +104,4 @@ def test_each_annual_harm_has_its_own_margin(harm, before, after, is_gain):
 )
 def test_harms_are_weighed_as_seconds_of_downtime(metric, amount, weighted_s):
     """Minutes would be added to seconds, or downtime would be counted twice."""
-    assert weigh(metric, amount) == weighted_s
+    assert NO_PRIORITIES.weigh(metric, amount) == weighted_s

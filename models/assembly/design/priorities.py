@@ -1,0 +1,32 @@
+"""The priorities of a design: how much each harm matters to its team."""
+
+from typing import ClassVar, Final, Self
+
+from pydantic import Field, model_validator
+
+from sengu.models.base.spec.base import StrictModel
+
+_MAX_FACTOR: Final = 1_000_000
+"""A lost write then counts as most of a day of downtime."""
+
+
+class PrioritiesSpec(StrictModel):
+    """Factors on the weights of the harms. They guide the advice, and change no estimate.
+
+    With all factors at 1, a minute of downtime, a minute of split brain and 1,000 lost writes count
+    the same. A harm with the factor 0 earns no step, but is still estimated and shown.
+    """
+
+    kind: ClassVar[str] = "priorities"
+    downtime: float = Field(default=1, ge=0, le=_MAX_FACTOR, examples=[1])
+    """The factor on the weight of downtime."""
+    split_brain: float = Field(default=1, ge=0, le=_MAX_FACTOR, examples=[1])
+    """The factor on the weight of the time with two masters."""
+    lost_writes: float = Field(default=1, ge=0, le=_MAX_FACTOR, examples=[100])
+    """The factor on the weight of lost writes."""
+
+    @model_validator(mode="after")
+    def _require_a_harm(self) -> Self:
+        if not (self.downtime or self.split_brain or self.lost_writes):
+            raise ValueError("at least one of the priorities must be above 0")
+        return self
