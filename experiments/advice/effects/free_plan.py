@@ -132,11 +132,11 @@ def describe_effect(effect: AnnualEffect) -> tuple[tuple[str, ...], tuple[str, .
     rises = []
     for harm in SHOWN_HARMS:
         judgement = judge_change(harm, effect)
-        figure = f"the {harm.name} to {_format_roughly(effect.after, harm)}"
+        after = _format_roughly(effect.after, harm)
         if judgement == "better":
-            falls.append(figure)
+            falls.append(f"the {harm.name} to {after}")
         elif judgement == "worse":
-            rises.append(figure)
+            rises.append(f"the {harm.name} from {_format_roughly(effect.before, harm)} to {after}")
     return tuple(falls), tuple(rises)
 
 

@@ -244,7 +244,9 @@ def _describe_growth(effect: FaultEffect) -> str:
     before = effect.before
     assert before is not None
     if effect.loses_more_writes:
-        return f"{short_number(trials.writes_lost)} writes are lost"
+        lost_before = round(before.writes_lost)
+        instead = f" instead of {short_number(lost_before)}" if lost_before else ""
+        return f"{short_number(trials.writes_lost)} writes{instead} are lost"
 
     instead = f" instead of {format_wait(before.wait_s)}" if round(before.wait_s) else ""
     return f"{name_users(trials.waiting_share)} wait {format_wait(trials.wait_s)}{instead}"

@@ -81,7 +81,8 @@ def test_a_safeguard_whose_replica_was_bought_gets_another():
         ({"total_downtime_s": 63, "writes_lost": 15_000}, "cuts the downtime to about 63 s."),
         (
             {"total_downtime_s": 63, "writes_lost": 22_000},
-            "cuts the downtime to about 63 s, but raises the lost writes to about 22,000.",
+            "cuts the downtime to about 63 s, but raises the lost writes "
+            "from about 15,000 to about 22,000.",
         ),
         ({"total_downtime_s": 720, "writes_lost": 500}, "cuts the lost writes to about 500."),
         ({"total_downtime_s": 900, "writes_lost": 15_000}, None),
