@@ -32,9 +32,6 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.wording import cause_label, is_informative
 from sengu.experiments.scorecard.grid import GridCell, GridRow
 
-_MAX_SECONDS: Final = 300.0
-"""Heuristic: a block whose largest total is longer has minutes."""
-
 _SLO_ANSWERS: Final = {"yes": "met", "no": "missed", "not sure yet": "undecided"}
 
 
@@ -67,7 +64,7 @@ def describe_levels(conclusion: Conclusion, metric: Metric) -> str:
     if not any(mean and mean.estimate for mean in means):
         return ""
 
-    amounts = fit_format(conclusion.main, metric)._replace(has_one_unit=False)
+    amounts = fit_format(conclusion.main, metric)
     largest = max(filter(None, means), key=lambda mean: mean.estimate_or_bound)
     levels = {write_level(mean, amounts) for mean in means}
     level = write_level(largest, amounts)
@@ -76,21 +73,19 @@ def describe_levels(conclusion: Conclusion, metric: Metric) -> str:
 
 
 def fit_format(choice: Choice, metric: Metric) -> AmountFormat:
-    """Return the one unit of a metric, with enough digits to show each clear difference."""
+    """Return the format of a metric, with enough digits to show each clear difference."""
     means = [option.summary.estimate(metric) for option in choice.options]
     values = [mean.estimate_or_bound if mean else 0.0 for mean in means]
 
     steps = choice.steps.values()
     changes = [change for step in steps for change in step.changes if change.metric == metric]
     pairs = [(float(change.before or 0.0), float(change.after or 0.0)) for change in changes]
-    return fit_unit(metric, values).distinguish(pairs)
+    return AmountFormat.fit(metric, values).distinguish(pairs)
 
 
-def fit_unit(metric: Metric, values: Sequence[float]) -> AmountFormat:
-    """Return the one unit of a block, which its largest total decides."""
-    amounts = AmountFormat.fit(metric, values)._replace(has_one_unit=True)
-    is_short = metric.unit_s is not None and metric.unit_s * max(values) <= _MAX_SECONDS
-    return amounts._replace(unit="s") if is_short else amounts
+def _fit_unit(amounts: AmountFormat, value: float) -> AmountFormat:
+    """Return a format with the unit of one value, so that it reads the same in every table."""
+    return amounts._replace(unit=AmountFormat.fit(amounts.metric, [value]).unit, has_one_unit=True)
 
 
 def build_annual_row(
@@ -107,14 +102,14 @@ def write_level(value: Interval | None, amounts: AmountFormat) -> str:
     """Write an estimate as its cell does."""
     if value is None:
         return f"over {FAILOVER_LIMIT}" if amounts.metric in TRIAL_METRICS else "no value"
-    return str(amounts.estimate(value))
+    return str(_fit_unit(amounts, value.estimate_or_bound).estimate(value))
 
 
 def _build_cell(choice: Choice, option: ComparedOption, amounts: AmountFormat) -> GridCell:
     metric = amounts.metric
     value = option.summary.estimate(metric)
-    if value and metric.unit_s and 0 < metric.unit_s * value.estimate < 60:
-        amounts = amounts._replace(unit="s")  # Nobody reads "0.52 min".
+    if value:
+        amounts = _fit_unit(amounts, value.estimate_or_bound)
 
     cell = GridCell(option.name, write_level(value, amounts), mark=_mark(choice, option, metric))
     if value is None:
@@ -139,10 +134,8 @@ def _build_cell(choice: Choice, option: ComparedOption, amounts: AmountFormat) -
 
 def write_range(value: Interval, amounts: AmountFormat) -> str:
     """Write the range of a mean under uncertain rates: ``2.2 to 125 min``."""
-    if amounts.unit == "s":  # The range may end far beyond its block.
-        amounts = fit_unit(amounts.metric, [value.high or 0.0])
-    amounts = amounts._replace(has_one_unit=False)
-    low, high = (amounts.round(bound or 0.0) for bound in (value.low, value.high))
+    bounds = value.low or 0.0, value.high or 0.0
+    low, high = (_fit_unit(amounts, bound).round(bound) for bound in bounds)
     if is_informative(value.low, value.high):
         return f"{low.number if low.unit == high.unit else low} to {high}"
     return f"up to {high}"
@@ -166,6 +159,8 @@ def build_slo_row(options: Sequence[ComparedOption], verdicts: Sequence[Promise]
     for option in options:
         if verdict := by_point.get(option.summary.point):
             remarks = [f"{'in' if verdict.answer == 'no' else 'missed in'} {verdict.rate}"]
+            if verdict.needs_bounds(verdicts):
+                remarks.append(verdict.bounds)
             if verdict.to_count:
                 remarks.append(f"depends on the rate of {cause_label(verdict.to_count)}")
             if verdict.availability is not None and not option.summary.is_undersampled(DOWNTIME):

@@ -12,7 +12,7 @@ from sengu.experiments.estimate.analysis.sweep.labels import label_name
 from sengu.experiments.estimate.conclusion.difference_sources import explain_difference
 from sengu.experiments.estimate.conclusion.items import AnnualItem
 from sengu.experiments.estimate.conclusion.judging import conclude
-from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption, Conclusion
+from sengu.experiments.estimate.conclusion.record import Caution, Choice, ComparedOption, Conclusion
 from sengu.experiments.estimate.fault_trials import ComparedFault
 from sengu.experiments.estimate.result import StudyResult
 from sengu.experiments.phrases import join_words, pluralise
@@ -184,7 +184,7 @@ class ScorecardBuilder:
     def _build_column(self, option: ComparedOption) -> GridColumn:
         reference = self.conclusion.main.reference
         has_rivals = len(self.conclusion.main.options) > 1
-        notes = ["today"] if option.is_current and has_rivals else []
+        notes = [self.names.baseline] if option.is_current and has_rivals else []
         if option.is_hypothetical:
             notes.append("no such option")
         if option.is_forbidden:
@@ -271,7 +271,7 @@ class ScorecardBuilder:
     def _write_legend(self, grid: Grid) -> list[str]:
         """Explain the colours that the grid has, and its terms."""
         main = self.conclusion.main
-        reference = "today" if main.reference.is_current else "the shaded column"
+        reference = self.names.baseline if main.reference.is_current else "the shaded column"
 
         # The tile of a lasting harm has its own colour, whatever its mark.
         marks = {cell.mark for row in grid.rows for cell in row.cells if not cell.harm}
@@ -296,7 +296,10 @@ class ScorecardBuilder:
 
     def _describe_range(self) -> str:
         ranges = [each for each in self.conclusion.cautions if each.kind == "uncertain"]
-        return " ".join(cautions.describe_caution(each, self.conclusion) for each in ranges)
+        return " ".join(map(self._describe_caution, ranges))
+
+    def _describe_caution(self, caution: Caution) -> str:
+        return cautions.describe_caution(caution, self.conclusion, self.names.baseline)
 
     def _describe_inputs(self) -> str:
         """Name the design and the profile, and say whether its rates are guesses."""
@@ -322,7 +325,7 @@ class ScorecardBuilder:
         """Return the cautions. A column says that it is hypothetical, unless all of them are."""
         is_marked = any(option.is_hypothetical for option in self.conclusion.main.options)
         others = [
-            cautions.describe_caution(caution, self.conclusion)
+            self._describe_caution(caution)
             for caution in sorted(self.conclusion.cautions, key=lambda c: c.kind == "uncertain")
             if caution.kind != "hypothetical" or not is_marked
         ]

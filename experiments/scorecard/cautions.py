@@ -15,8 +15,8 @@ from sengu.experiments.scorecard.annual_rows import fit_format, write_range
 from sengu.experiments.scorecard.names import Names
 
 
-def describe_caution(caution: Caution, conclusion: Conclusion) -> str:
-    """Return a caution as a sentence."""
+def describe_caution(caution: Caution, conclusion: Conclusion, baseline: str = "today") -> str:
+    """Return a caution as a sentence; ``baseline`` names the unchanged design."""
     match caution.kind:
         case "hypothetical":
             return describe_hypothetical(caution.settings)
@@ -36,7 +36,7 @@ def describe_caution(caution: Caution, conclusion: Conclusion) -> str:
     assert caution.downtime is not None
     amount = write_range(caution.downtime, fit_format(conclusion.main, DOWNTIME))
     reference = conclusion.main.reference
-    owner = "today's" if reference.is_current and conclusion.main.steps else "the"
+    owner = f"{baseline}'s" if reference.is_current and conclusion.main.steps else "the"
     if conclusion.main.steps and not reference.is_current:
         owner = "the first value's"
     return f"With other plausible rates, {owner} downtime is {amount}."

@@ -26,7 +26,7 @@ from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, WORST_YEAR, Metric
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.scorecard.annual_rows import fit_format, fit_unit, write_level
+from sengu.experiments.scorecard.annual_rows import fit_format, write_level
 from sengu.experiments.scorecard.names import Names
 from sengu.experiments.text.outcomes.cell_words import write_wait
 
@@ -81,7 +81,7 @@ class HeadlineWriter:
             return self._describe_fixed(real)
         if self.points.all_lose_a_failover:
             reason = "with each of these, users stay down when a host dies"
-            return Headline(f"Keep today's {self._name_subject()}: {reason}")
+            return Headline(f"Keep {self.names.baseline}'s {self._name_subject()}: {reason}")
         if main.leader is None:
             return self._describe_shared_weakness() or self._describe_shortfall()
 
@@ -115,7 +115,7 @@ class HeadlineWriter:
             return Headline(f"An average year of {name}")
 
         least, *others = sorted(filter(None, means), key=float)
-        amounts = fit_unit(DOWNTIME, [*map(float, (least, *others))])._replace(has_one_unit=False)
+        amounts = fit_format(self._main, DOWNTIME)
         levels = dict.fromkeys(write_level(mean, amounts) for mean in (least, *others[-1:]))
         scope = ", depending on the profile" if len(levels) > 1 else ""
         subject = f"with {name}, users are" if self._main.reference.values else f"{name} is"
@@ -497,7 +497,7 @@ class HeadlineWriter:
         if any(value is None or value.is_undersampled for value in values):
             return ""
 
-        amounts = fit_format(self._main, change.metric)._replace(has_one_unit=False)
+        amounts = fit_format(self._main, change.metric)
         text = _join_levels(*(write_level(value, amounts) for value in values))
         if with_period and change.metric.is_per_year and _is_quotable(change.after):
             text += " a year"

@@ -13,7 +13,7 @@ from sengu.experiments.estimate.conclusion.items import (
 from sengu.experiments.estimate.conclusion.record import Choice, ComparedOption
 from sengu.experiments.phrases import capitalise_first
 from sengu.experiments.results.amounts import AmountFormat
-from sengu.experiments.results.formatting import format_rate
+from sengu.experiments.results.formatting import format_rate, format_seconds
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.scorecard.fault_names import name_item
 from sengu.experiments.scorecard.grid import DASH, GridCell, GridRow
@@ -94,10 +94,14 @@ def _name_main_rest(
 
 
 def _build_cell(option: ComparedOption, value: float | None, amounts: AmountFormat) -> GridCell:
-    """Write an item in the unit of its total: in whole seconds, or else to at most one decimal."""
+    """Write a time as every other table does, and a risk to at most one decimal."""
     if value is None:
         return GridCell(option.name, DASH)
 
+    if unit_s := amounts.metric.unit_s:
+        seconds = unit_s * value if round(unit_s * value, 1) else 0.0
+        return GridCell(option.name, format_seconds(seconds), value=value)
+
     number = value * amounts.factor
-    is_whole = amounts.unit == "s" or round(number, 1) >= 10 or not round(number, 1)
+    is_whole = round(number, 1) >= 10 or not round(number, 1)
     return GridCell(option.name, f"{number:,.{0 if is_whole else 1}f} {amounts.unit}", value=value)

@@ -27,11 +27,13 @@ class Names:
         words: the name of each swept parameter, such as ``Sentinel quorum``.
         titles: the title of each design that has its own, by name.
         subject: the name of a sweep's design.
+        baseline: what the unchanged design is called.
     """
 
     words: Mapping[str, str] = frozendict()
     titles: Mapping[str, str] = frozendict()
     subject: str = ""
+    baseline: str = "today"
 
     def label(self, option: ComparedOption) -> str:
         """Return the heading of a column: a design's title, or the swept values."""

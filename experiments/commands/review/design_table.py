@@ -154,4 +154,6 @@ def _build_slo_cell(review: Review, name: str, profile: str, availability: float
         status = "undecided"
 
     number = HeadlineNumber(label, slo.rate, interval=status, is_missed_slo=slo.answer == "no")
+    if slo.needs_bounds(results.values()):
+        number = number._replace(remark=slo.bounds)
     return DesignCell(slo.months.share, number, bounds=(slo.months.low, slo.months.high))

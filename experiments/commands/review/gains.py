@@ -1,6 +1,6 @@
 """The steps after which a year is estimated, and the annual figures that clearly change."""
 
-from collections.abc import Iterator
+from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from sengu.experiments.advice.effects.free_plan import SHOWN_HARMS, format_harm, judge_change
@@ -9,23 +9,36 @@ from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
 from sengu.experiments.estimate.analysis.first_year import list_erased_stores
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.results.amounts import AmountFormat
 from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
-from sengu.experiments.scorecard.annual_rows import fit_unit, write_level
+from sengu.experiments.scorecard.annual_rows import write_level
 lazy from sengu.experiments.advice.plan import AdvicePlan
 
 MAX_ESTIMATES: Final = 3
 """Heuristic: the steps after which a year is estimated, since each takes as long as the first."""
 
+_NAMES: Final = {harm: harm.name for harm in SHOWN_HARMS} | {WORST_YEAR: "downtime in a bad year"}
+_TOTAL_LOSSES: Final = "losses of all data"
+
 
 class AnnualChange(NamedTuple):
-    """An annual figure that clearly falls or rises, with both its values as text."""
+    """An annual figure with both its values as text, and "better", "worse" or "unclear"."""
 
     name: str
     before: str
     after: str
-    is_better: bool
+    verdict: str
+
+    @property
+    def text(self) -> str:
+        """The change, as it follows the figure's name."""
+        if self.verdict == "better":
+            return f"cut to {self.after}"
+        if self.verdict == "worse":
+            return f"raised from {self.before} to {self.after}"
+        return f"ends at {self.after} (no clear change)"
 
 
 def select_milestones(plan: AdvicePlan) -> list[int]:
@@ -46,25 +59,42 @@ def select_milestones(plan: AdvicePlan) -> list[int]:
 
 
 def list_annual_changes(
-    effect: AnnualEffect, today: YearlyTotal, final: YearlyTotal, long_s: float
+    effect: AnnualEffect, final: YearlyTotal, long_s: float
 ) -> list[AnnualChange]:
-    """Return the figures that clearly change, with times in the unit that suits ``today``.
+    """Return the figures that clearly change, written as the scorecard does.
 
     A figure that the later steps do not clearly change has its ``final`` value, since two estimates
     of it would differ by chance. ``long_s`` is the threshold of the risk.
     """
     changes = []
-    for harm in SHOWN_HARMS:
-        is_better = judge_change(harm, effect) == "better"
-        is_clear = _is_clear(harm, effect)
-        quoted = _prefer_final(harm, effect, final)
-        if harm == DOWNTIME and is_clear:
-            changes.append(AnnualChange(harm.name, *_format_times(harm, quoted, today), is_better))
-        elif harm == DOWNTIME:
-            changes += _describe_bad_year(effect, today, final)
-        elif is_clear:
-            changes.append(_describe_mean(harm, quoted, long_s, is_better=is_better))
-    return [change for change in changes if change.before != change.after]
+    for metric in (*SHOWN_HARMS, WORST_YEAR):
+        verdict = _judge(metric, effect)
+        if verdict in ("better", "worse"):
+            name, before, after = _describe(metric, _prefer_final(metric, effect, final), long_s)
+            changes.append(AnnualChange(name, before, after, verdict))
+    return changes
+
+
+def list_final_values(
+    printed: Mapping[str, str], final: YearlyTotal, long_s: float
+) -> list[AnnualChange]:
+    """Return the figures whose last ``printed`` value, by their name, is not the final one."""
+    values = {name: _format(final, metric, long_s) for metric, name in _NAMES.items()}
+    values[_TOTAL_LOSSES] = _format_total_losses(final)
+    return [
+        AnnualChange(name, before, values[name], "unclear")
+        for name, before in printed.items()
+        if before != values[name]
+    ]
+
+
+def _judge(metric: Metric, effect: AnnualEffect) -> str:
+    """Like `judge_change`; a bad year counts only if the mean downtime does not clearly change."""
+    if metric != WORST_YEAR:
+        return judge_change(metric, effect)
+    if _is_clear(DOWNTIME, effect) or metric not in (*effect.better, *effect.worse):
+        return "unclear"
+    return "better" if metric in effect.better else "worse"
 
 
 def _prefer_final(metric: Metric, effect: AnnualEffect, final: YearlyTotal) -> AnnualEffect:
@@ -83,43 +113,26 @@ def _is_clear(harm: Metric, effect: AnnualEffect) -> bool:
     return judge_change(harm, effect) in ("better", "worse")
 
 
-def _format_times(metric: Metric, effect: AnnualEffect, today: YearlyTotal) -> tuple[str, str]:
-    """Write two values as the scorecard does."""
-    amounts = fit_unit(metric, [float(today.estimate(metric) or 0.0)])._replace(has_one_unit=False)
-    before, after = (write_level(year.estimate(metric), amounts) for year in effect)
-    return before, after
-
-
-def _describe_mean(
-    harm: Metric, effect: AnnualEffect, long_s: float, *, is_better: bool
-) -> AnnualChange:
-    if harm == WRITES_LOST:
+def _describe(metric: Metric, effect: AnnualEffect, long_s: float) -> tuple[str, str, str]:
+    """Return the name of a figure, and its values before and after."""
+    if metric == WRITES_LOST:
         # A loss of all data has a frequency, as in the annual table.
         before, after = map(_format_total_losses, effect)
         if before != after:
-            return AnnualChange("losses of all data", before, after, is_better)
+            return _TOTAL_LOSSES, before, after
 
-    before, after = (_format_mean(year, harm, long_s) for year in effect)
-    return AnnualChange(harm.name, before, after, is_better)
+    before, after = (_format(year, metric, long_s) for year in effect)
+    return _NAMES[metric], before, after
 
 
-def _format_mean(year: YearlyTotal, harm: Metric, long_s: float) -> str:
-    """Write a figure as the scorecard does; a harm that was never seen as its bound."""
-    value = year.estimate(harm, long_s)
-    if not (value and value.estimate):
-        return format_harm(year, harm, long_s)
-    return write_level(value, fit_unit(harm, [value.estimate_or_bound]))
+def _format(year: YearlyTotal, metric: Metric, long_s: float) -> str:
+    """Write a figure as the scorecard does; a risk or a loss that was never seen as its bound."""
+    value = year.estimate(metric, long_s)
+    if metric.unit_s is None and not (value and value.estimate):
+        return format_harm(year, metric, long_s)
+    return write_level(value, AmountFormat.fit(metric, [float(value or 0.0)]))
 
 
 def _format_total_losses(year: YearlyTotal) -> str:
     per_year = sum(count_total_losses(year, store) for store in list_erased_stores(year))
     return write_amount(per_year, format_rate)
-
-
-def _describe_bad_year(
-    effect: AnnualEffect, today: YearlyTotal, final: YearlyTotal
-) -> Iterator[AnnualChange]:
-    is_better = WORST_YEAR in effect.better
-    if is_better or WORST_YEAR in effect.worse:
-        before, after = _format_times(WORST_YEAR, _prefer_final(WORST_YEAR, effect, final), today)
-        yield AnnualChange("downtime in a bad year", before, after, is_better)

@@ -6,7 +6,11 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.regressions import list_costs
-from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
+from sengu.experiments.commands.review.gains import (
+    AnnualChange,
+    list_annual_changes,
+    list_final_values,
+)
 from sengu.experiments.phrases import (
     capitalise_first,
     format_numbers,
@@ -63,15 +67,23 @@ def group_steps(review: Review) -> list[StepGroup]:
     """Return all steps in their order, grouped by the annual estimate that follows them."""
     steps = describe_steps(review.changes)
     texts = _word_steps(steps)
-    today = review.annual[review.subject, review.first_profile]
     long_s = review.plan.long_split_brain_s
-    previous = today
+    previous = review.annual[review.subject, review.first_profile]
+    printed: dict[str, str] = {}
 
     groups = []
     start = 0
     for end, year in review.milestones.items():
         final = review.milestones[len(steps)]
-        changes = list_annual_changes(AnnualEffect(previous, year), today, final, long_s)
+        changes = list_annual_changes(AnnualEffect(previous, year), final, long_s)
+
+        # A figure starts from the value at which an earlier step has left it.
+        changes = [each._replace(before=printed.get(each.name, each.before)) for each in changes]
+        changes = [each for each in changes if each.before != each.after]
+        printed |= {each.name: each.after for each in changes}
+        if end == len(steps):
+            changes += list_final_values(printed, final, long_s)
+
         rows = list(_list_rows(review, steps[start:end], texts))
         groups.append(StepGroup(numbers=range(start + 1, end + 1), rows=rows, changes=changes))
         previous = year

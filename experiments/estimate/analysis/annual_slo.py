@@ -104,6 +104,7 @@ def estimate_slo(
 
     # The answer stands only if it is the same with the uncertainty of the failure rates.
     uncertain_cause = ""
+    widened = None
     is_miss = downtime_of(drawn.harms) > error_budget_s(per, share)
     overlaps = drawn.model.share_overlaps(is_miss.astype(float))
     uncertainty = year.rate_uncertainty({*misses_by_cause, *chain.from_iterable(overlaps)})
@@ -134,6 +135,7 @@ def estimate_slo(
         availability=year.availability,
         answer=answer,
         to_count=uncertain_cause,
+        with_other_rates=widened,
         planned=describe_planned(planned),
     )
 

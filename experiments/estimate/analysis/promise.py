@@ -8,7 +8,7 @@ This module has the verdict and its wording. ``whole_years_slo.py`` derives it f
 and ``annual_slo.py`` from the annual model.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.estimate.analysis.periods import PERIODS, BadPeriodCounts
@@ -16,6 +16,7 @@ from sengu.experiments.phrases import capitalise_first, pluralise
 from sengu.experiments.results.formatting import (
     format_availability,
     format_elapsed,
+    format_odds,
     format_range,
     short_number,
 )
@@ -88,6 +89,8 @@ class Promise(NamedTuple):
         note: a sentence on the downtime that an old study did not record, if any.
         per: the period of the SLO, month or year; ``causes`` and ``at_most`` refer to it.
         availability: the mean availability, if it is known.
+        with_other_rates: the share of missed periods under uncertain failure rates, unless the
+            bounds of `missed` include that.
     """
 
     design: str
@@ -105,6 +108,7 @@ class Promise(NamedTuple):
     note: str = ""
     per: str = "month"
     availability: float | None = None
+    with_other_rates: Interval | None = None
 
     @property
     def missed(self) -> Broken:
@@ -194,6 +198,26 @@ class Promise(NamedTuple):
         if self._is_mostly_missed:
             return f"{seen:,} of {periods:,} {self.per}s"
         return f"1 {self.per} in {short_number(periods / seen)}"
+
+    @property
+    def bounds(self) -> str:
+        """The interval of `rate` on which the verdict rests, as text."""
+        label = "other rates" if self.with_other_rates else "95 % CI"
+        interval = self.with_other_rates or self.missed
+        most = format_odds(interval.high, self.per) if interval.high else f"no {self.per}"
+        if not interval.low:
+            return f"{label}: at most {most}"
+        return f"{label}: {format_odds(interval.low, self.per)} to {most}"
+
+    def needs_bounds(self, others: Iterable[Promise]) -> bool:
+        """Return whether another design misses the SLO about as often, but has another verdict."""
+        own = self.missed
+        for other in others:
+            overlaps = own.low <= other.missed.high and other.missed.low <= own.high
+            is_alike = overlaps or other.rate == self.rate
+            if is_alike and other.profile == self.profile and other.answer != self.answer:
+                return True
+        return False
 
     @property
     def credit(self) -> str:

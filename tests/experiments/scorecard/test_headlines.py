@@ -205,7 +205,7 @@ def test_a_headline_writes_no_fraction_of_a_minute():
     assert read_row(scorecard_of(points), "Downtime") == ["11 min", "better 24 s"]
 
     short = scorecard_of(given_sweep(["old", "new"], {DOWNTIME: [4.5, 0.4]}))
-    assert read_row(short, "Downtime") == ["270 s", "better 24 s"]
+    assert read_row(short, "Downtime") == ["4.5 min", "better 24 s"]
 
 
 def test_a_single_point_of_failure_that_moves_is_no_cost():

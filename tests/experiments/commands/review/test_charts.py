@@ -116,6 +116,25 @@ def test_a_small_sample_without_a_miss_is_not_within_the_tolerance(months: int) 
     assert (cell.text, cell.remarks) == ("undecided", [f"missed in none of {months} months"])
 
 
+@pytest.mark.parametrize(("other_rates", "bounds"), [
+    (None, "95 % CI: 1 month in 50 to 1 month in 33"),
+    (Interval(0.025, 0.008, 0.1, "given", 1, 1), "other rates: 1 month in 120 to 1 month in 10"),
+])  # fmt: skip
+def test_two_verdicts_on_equal_misses_have_their_intervals(other_rates, bounds) -> None:
+    """If this fails, a change from "missed" to "undecided" reads as progress."""
+    missed = Promise("a", "any", 0.999, Broken(25, 1000, 0.02, 0.03), None, {}, "", answer="no")
+    undecided = missed._replace(design="b", answer="not sure yet", with_other_rates=other_rates)
+    met = missed._replace(design="c", answer="yes", months=Broken(1, 1000, 0.0, 0.005))
+    options = [SimpleNamespace(name=n, summary=SimpleNamespace(point=(n, "any"))) for n in "abc"]
+
+    cells = build_slo_row(options, [missed, undecided, met]).cells
+    assert [cell.remarks for cell in cells] == [
+        ["in 1 month in 40", "95 % CI: 1 month in 50 to 1 month in 33"],
+        ["missed in 1 month in 40", bounds],
+        ["missed in 1 month in 1,000"],
+    ]
+
+
 def test_the_frame_of_an_slo_names_the_rate_that_prevents_a_verdict() -> None:
     """If this fails, "not sure yet" would stand beside an interval that is far above the limit."""
     slo = Promise("a", "any", 0.999, Broken(50, 1000, 0.04, 0.06), None, {}, "")
