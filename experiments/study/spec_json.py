@@ -185,8 +185,8 @@ def describe_changes(
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
     stored = study_from_document(document, directory)
-    old = _drop_descriptions(_round_trip_document(_drop_idle_inputs(stored)))
-    new = _drop_descriptions(_round_trip_document(_drop_idle_inputs(study)))
+    old = drop_descriptions(_round_trip_document(_drop_idle_inputs(stored)))
+    new = drop_descriptions(_round_trip_document(_drop_idle_inputs(study)))
     if changes := summarise_differences(old, new):
         return changes
 
@@ -221,11 +221,11 @@ def _drop_idle_inputs(study: Study) -> Study:
     return replace(study, points=tuple(points))
 
 
-def _drop_descriptions(value: Any) -> Any:
+def drop_descriptions(value: Any) -> Any:
     """Remove titles, descriptions and sources, which do not affect results."""
     if isinstance(value, dict):
         items = ((k, v) for k, v in value.items() if k not in _TEXTS or not isinstance(v, str))
-        return {key: _drop_descriptions(inner) for key, inner in items if key not in _REMARKS}
+        return {key: drop_descriptions(inner) for key, inner in items if key not in _REMARKS}
     return value
 
 

@@ -156,11 +156,14 @@ class Tab:
         """Type text into the focused element."""
         self._send("Input.insertText", text=text)
 
-    def count_pages(self, width_mm: float, height_mm: float) -> int:
-        """Print the page on paper of some size, and return the number of sheets."""
+    def print_pdf(self, width_mm: float, height_mm: float) -> bytes:
+        """Print the page on paper of some size."""
         size = {"paperWidth": width_mm / 25.4, "paperHeight": height_mm / 25.4}
-        document = base64.b64decode(self._send("Page.printToPDF", **size)["data"])
-        return len(re.findall(rb"/Type\s*/Page\b", document))
+        return base64.b64decode(self._send("Page.printToPDF", **size)["data"])
+
+    def count_pages(self, width_mm: float, height_mm: float) -> int:
+        """Return the number of sheets that the page takes on paper of some size."""
+        return len(re.findall(rb"/Type\s*/Page\b", self.print_pdf(width_mm, height_mm)))
 
     def picture(self, file: Path) -> None:
         """Save a screenshot."""

@@ -1,19 +1,30 @@
 """Measure in a browser what a reader of the review page cannot see or read."""
 
+import re
+import subprocess
 from typing import Final
 
 from tests.support.chromium import Tab
+from tests.support.machine import require_program
+
+PAPERS_MM: Final = {"A4": (210, 297), "Letter": (216, 279)}
 
 _UNFOLD: Final = "document.querySelectorAll('details').forEach(part => { part.open = true; })"
 
 _OVERFLOWS: Final = """(() => {
   const width = document.documentElement.clientWidth;
-  return [...document.querySelectorAll("html, table, th, td")]
+  return [...document.querySelectorAll("html, table, th, td, img")]
     .filter(node => node.checkVisibility())
     .filter(node => node.getBoundingClientRect().right > width + 1
       || node.scrollWidth > node.clientWidth + 1)
     .map(node => `${node.tagName}: ${node.innerText.slice(0, 60)}`);
 })()"""
+
+_SCROLLING: Final = """[...document.querySelectorAll("main *")]
+  .filter(node => getComputedStyle(node).overflowX == "auto" && node.scrollWidth > node.clientWidth)
+  .filter(node => !node.querySelector(":scope > svg:not(.chart)"))
+  .map(node => node.outerHTML.slice(0, 80))"""
+"""The elements that scroll sideways, except those around a drawing."""
 
 _BROKEN_WORDS: Final = """(() => {
   const broken = [];
@@ -60,12 +71,27 @@ _FAINT_TEXTS: Final = """(() => {
 
 
 def check_widths(tab: Tab) -> None:
-    """Assert that no table overflows, on phones, a tablet and a laptop, also in the appendix."""
+    """Assert that only drawings overflow, from a phone to a laptop, also in the appendix."""
     tab.find(_UNFOLD)
     for width in (360, 390, 430, 500, 660, 1000, 1280):
         tab.resize(width, 800)
         assert tab.find(_OVERFLOWS) == [], width
+        assert tab.find(_SCROLLING) == [], width
         assert tab.find(_BROKEN_WORDS) == [], width
+
+
+def check_printed_pages(tab: Tab) -> None:
+    """Assert that the text of each printed page covers at least a quarter of its height."""
+    require_program("pdftotext")
+    for paper, size in PAPERS_MM.items():
+        command = ["pdftotext", "-bbox", "-", "-"]
+        boxes = subprocess.run(command, input=tab.print_pdf(*size), capture_output=True, check=True)
+        pages = re.findall(r'(?s)<page [^>]*height="(.*?)"(.*?)</page>', boxes.stdout.decode())
+        assert pages
+
+        for number, (height, words) in enumerate(pages, 1):
+            bottom = max(map(float, re.findall(r'yMax="(.*?)"', words)), default=0.0)
+            assert bottom > float(height) / 4, (paper, number)
 
 
 def list_faint_texts(tab: Tab) -> list[str]:

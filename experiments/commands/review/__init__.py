@@ -6,6 +6,8 @@ review        runs them, and collects findings, scenes and fixes
 sheet         the first sheet of one design: the decision, and what gets worse
 sheet_scorecard  its scorecard, with the costs and the notes
 included      the saved sweeps and comparisons of ``--include``
+study_baseline  the differences between the baseline of such a study and a reviewed design
+repeat_command  the command that repeats an outdated study
 step_table    the steps, with their gain and their price
 gains         the steps after which a year is estimated, and the figures that change
 findings      a finding's summary and its details

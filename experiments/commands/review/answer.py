@@ -1,6 +1,6 @@
 """Write the review page, and format the terminal output of `sengu review`."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -10,10 +10,11 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.commands.base.default_outputs import choose_output
 from sengu.experiments.commands.base.studies import derive_exit_status
 from sengu.experiments.commands.review.appendix import render_images
+from sengu.experiments.commands.review.included import IncludedStudy
 from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.commands.review.review import Review, add_changes
-from sengu.experiments.display.progress import print_status_once
-from sengu.experiments.display.rendering import format_paragraph
+from sengu.experiments.display.progress import print_status_once, warn_caller
+from sengu.experiments.display.rendering import Verbatim, format_paragraph
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.atomic_write import atomic_write, is_special_file
 from sengu.experiments.results.seal import add_seal
@@ -48,7 +49,7 @@ class Page(Answer):
                 break
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the SLO and ``--decide`` verdicts, a note on the profile, and the file name."""
+        """Yield the SLO and ``--decide`` verdicts, notes on the inputs, and the file name."""
         review = self._review
         slo_verdicts = [slo.text for slo in self.results.slo_results]
         yield from format_paragraph([*slo_verdicts, *self.results.decisions])
@@ -60,12 +61,30 @@ class Page(Answer):
             for name, profile in review.profiles.items():
                 yield from describe_profile_mismatch(design, name, profile)
 
+        for study in review.plan.included:
+            yield from _describe_outdated(study)
+
         years = f", {review.years} years each" if review.stored.has_years else ""
         yield f"{self.path}: {pluralise(len(review.designs), 'design')}{years}"
 
     def json(self) -> object:
         """Return the file name and the results."""
         return {"page": str(self.path), "results": self.results.json()}
+
+
+def _describe_outdated(study: IncludedStudy) -> Iterator[str]:
+    """Yield a warning and the command that repeats a study; nothing unless it is outdated."""
+    if not study.differences:
+        return
+
+    first, *others = study.differences
+    changes = f"{first}; and {len(others)} more" if others else first
+    warning = f"The study {study.directory} is outdated ({changes})."
+    if study.command:
+        yield f"{warning} To repeat it:"
+        yield Verbatim(f"  {study.command}")
+    else:
+        yield f"{warning} `sengu show` prints the designs that it simulated."
 
 
 def write_page(review: Review, named: Path | str | None, execution: Execution) -> Page:
@@ -86,4 +105,8 @@ def write_page(review: Review, named: Path | str | None, execution: Execution) -
             print_status_once(f"{out} is ready; simulating changes to add to it (Ctrl-C keeps it)")
         review = add_changes(review, execution)
     save(review)
+
+    for study in review.plan.included:
+        if study.differences:
+            warn_caller("\n".join(_describe_outdated(study)))
     return Page(out, review)

@@ -20,11 +20,16 @@ lazy from sengu.experiments.commands.review.review import Review
 _DPI: Final = 90
 """The resolution of embedded figures, at which a slide is 1,200 pixels wide."""
 
+_PHONE_SIZE: Final = "100x110mm"
+_PHONE_DPI: Final = 170
+"""The size of a figure whose labels are legible on a phone, and two pixels for each CSS pixel."""
+
 
 class EmbeddedImage(NamedTuple):
-    """A figure as a data URI, and its text for screen readers."""
+    """A figure as data URIs, in a wide and a narrow layout, and its text for screen readers."""
 
     uri: str
+    phone_uri: str
     alt: str
 
 
@@ -129,6 +134,13 @@ def _render_figure(review: Review, kind: str, **choice: Any) -> Iterator[Embedde
     with suppress(NotDrawable):
         picture = review.results.figure(kind, **choice)
         title = " ".join(picture.figure.axes[0].get_title(loc="left").split())
-        data = b64encode(picture.png(_DPI)).decode("ascii")
-        # A title may only name the figure's subject.
-        yield EmbeddedImage(f"data:image/png;base64,{data}", f"{title}. Figure: {picture.about}.")
+        narrow = review.results.figure(kind, size=_PHONE_SIZE, **choice)
+        yield EmbeddedImage(
+            uri=_to_data_uri(picture.png(_DPI)),
+            phone_uri=_to_data_uri(narrow.png(_PHONE_DPI)),
+            alt=f"{title}. Figure: {picture.about}.",  # A title may only name the figure's subject.
+        )
+
+
+def _to_data_uri(png: bytes) -> str:
+    return f"data:image/png;base64,{b64encode(png).decode('ascii')}"

@@ -5,6 +5,7 @@ from itertools import zip_longest
 from typing import NamedTuple
 
 from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
 lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
@@ -18,10 +19,26 @@ class FaultCell(NamedTuple):
     colour: str = ""
 
 
-def build_fault_rows(verdict: DesignVerdict) -> Iterator[list[FaultCell]]:
-    """Yield the label and the outcome of every harmful fault, as ``--all`` prints them."""
-    table = verdict.survival.outcomes
-    for line in list_lines(select_harmful(table), table.design):
+def build_fault_rows(
+    verdict: DesignVerdict, table: OutcomeTable, column: int
+) -> Iterator[list[FaultCell]]:
+    """Yield the label and the outcome of every harmful fault, as ``--all`` prints them.
+
+    A fault that the design's ``column`` of the outcome table shows has the same trials as there.
+    """
+    cells = (row.cells[column] for line in table.lines for row in line.rows)
+    shown = {
+        (trials.outcome.fault, placement): trials.outcome
+        for cell in filter(None, cells)
+        for placement, trials in cell.trials.items()
+    }
+
+    outcomes = verdict.survival.outcomes
+    cases = [
+        FaultCase(shown.get((outcome.fault, placement), outcome), placement)
+        for outcome, placement in select_harmful(outcomes)
+    ]
+    for line in list_lines(cases, outcomes.design):
         colour = _choose_colour(TrialSummary(line.cases[0].outcome))
         yield [FaultCell(line.label), FaultCell(line.text, colour)]
 

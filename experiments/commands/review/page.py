@@ -45,7 +45,7 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.scorecard.colours import TODAY
 from sengu.experiments.scorecard.html import render_grid
 from sengu.experiments.text.advice.brief_findings import describe_causes
-from sengu.experiments.text.advice.proposals import describe_steps
+from sengu.experiments.text.advice.proposals import describe_empty_plan, describe_steps
 from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.experiments.text.design_differences import list_differences
 from sengu.experiments.text.estimates.assumed_rates import (
@@ -86,6 +86,7 @@ _HELPERS: Final = {
     "describe_frequency": describe_frequency,
     "describe_profile_guess": describe_profile_guess,
     "design_table": design_table,
+    "describe_empty_plan": describe_empty_plan,
     "describe_residual": describe_residual,
     "format_command": format_command,
     "format_condition": format_condition,

@@ -46,7 +46,6 @@ class PagePlan:
         designs: the designs by name, with the overrides applied.
         profiles: the profiles, likewise.
         overrides: those of all designs and profiles, as ``--set`` takes them.
-        included: the studies of ``--include``.
         design_arguments: the command-line arguments that name each design.
         variations: a study for each value of ``--sensitivity``, by ``path=value``.
         command: the command that reproduces the page.
@@ -54,13 +53,13 @@ class PagePlan:
         slo: the availability to check, if any.
         no_fixes: skip the search for changes.
         is_profile_guessed: the caller named no profile.
+        included: the studies of ``--include``.
     """
 
     study: Study
     designs: Mapping[str, Design]
     profiles: Sequence[Profile]
     overrides: Sequence[str]
-    included: Sequence[IncludedStudy]
     design_arguments: Mapping[str, Sequence[str]]
     variations: Mapping[str, Study]
     command: str
@@ -70,6 +69,12 @@ class PagePlan:
     long_split_brain_s: float
     no_fixes: bool = False
     is_profile_guessed: bool = False
+    included: Sequence[IncludedStudy] = ()
+
+    def include(self, study: IncludedStudy) -> PagePlan:
+        """Return the plan with a section for a saved study."""
+        option = local_shell.join(["--include", str(study.directory)])
+        return replace(self, included=[*self.included, study], command=f"{self.command} {option}")
 
 
 def plan_page(
@@ -81,7 +86,6 @@ def plan_page(
     slo: SloRequest | None = None,
     prices: Prices = NO_PRICES,
     no_fixes: bool = False,
-    included: Sequence[IncludedStudy] = (),
 ) -> PagePlan:
     """Plan the page. Raises the errors of `build_study` before anything is simulated.
 
@@ -122,8 +126,6 @@ def plan_page(
     words += _format_slo_options(slo)
     words += _format_decision_options(request.decide, request.worth, request.max_years)
     words += _format_cost_options(prices)
-    for each in included:
-        words += ["--include", str(each.directory)]
     if no_fixes:
         words.append("--no-fixes")
 
@@ -135,7 +137,6 @@ def plan_page(
         designs=by_name,
         profiles=rates,
         overrides=inputs.overrides,
-        included=included,
         design_arguments={
             name: design_arguments(name_source(design), design.overrides)
             for name, design in by_name.items()

@@ -96,7 +96,7 @@ def review(
         sensitivity: also simulate a low and a high value of a setting, as in
             ``profile.people.crew=1,2``. Takes three times as long.
         study: save the study in this directory.
-        include: add a page with the scorecard of a sweep or a comparison that ``--out`` has saved.
+        include: add the scorecard of a sweep or a comparison that ``--out`` has saved.
         host_costs: the annual cost of a host, such as ``1200`` or ``1200 EUR``.
         minute_costs: the cost of a minute of downtime.
         no_fixes: skip the search for changes, which takes most of the time.
@@ -117,8 +117,10 @@ def review(
         slo=slo_request,
         prices=prices,
         no_fixes=no_fixes,
-        included=[read_included(Path(directory), execution) for directory in as_list(include)],
     )
+    for directory in as_list(include):
+        plan = plan.include(read_included(Path(directory), plan.designs, plan.profiles, execution))
+
     simulated = run_review(plan, execution, study, force=force)
     return write_page(simulated, out, execution)
 

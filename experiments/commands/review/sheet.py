@@ -23,7 +23,12 @@ from sengu.experiments.phrases import (
 )
 from sengu.experiments.text.advice.brief_changes import describe_open_findings, shorten_change
 from sengu.experiments.text.advice.brief_outlook import list_outlook
-from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
+from sengu.experiments.text.advice.proposals import (
+    POWER_CONTROL,
+    count_purchases,
+    describe_price,
+    state_empty_plan,
+)
 lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.commands.review.review import Review
 
@@ -70,10 +75,10 @@ def decide(review: Review) -> SheetDecision:
         return SheetDecision(summary, UNFINISHED)
 
     verdict = review.designs[review.subject].verdict
-    if verdict.is_sound and not plan.errors and not verdict.errors:
+    if verdict.is_sound and not (plan.errors or verdict.errors or plan.forbidden_by):
         return SheetDecision("Keep the design: it is sound", f"{summary}.")
     subject = "No further change" if verdict.errors else "No change"
-    return SheetDecision(f"{subject} is recommended", f"{summary}.")
+    return SheetDecision(state_empty_plan(plan, subject), f"{summary}.")
 
 
 def _summarise_price(review: Review) -> str:

@@ -216,12 +216,17 @@ def find_open_findings(plan: AdvicePlan) -> OpenFindings:
 
 def describe_empty_plan(plan: AdvicePlan, subject: str = "No change") -> str:
     """Return the sentence for a plan without steps, with the constraints that are the reason."""
+    return f"{state_empty_plan(plan, subject)}."
+
+
+def state_empty_plan(plan: AdvicePlan, subject: str) -> str:
+    """Return `describe_empty_plan` as a title, without a full stop."""
     if not plan.forbidden_by:
-        return f"{subject} is recommended."
+        return f"{subject} is recommended"
 
     constraints = join_words([f"“{constraint}”" for constraint in plan.forbidden_by])
     verb = "forbids" if len(plan.forbidden_by) == 1 else "forbid"
-    return f"{subject} is recommended: {constraints} {verb} what would help."
+    return f"{subject} is recommended: {constraints} {verb} what would help"
 
 
 def describe_unfixed(plan: AdvicePlan) -> Iterator[str]:

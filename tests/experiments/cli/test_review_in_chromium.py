@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from tests.support.chromium import CHROMIUM, Tab
-from tests.support.page_layout import check_widths, list_faint_texts
+from tests.support.page_layout import check_printed_pages, check_widths, list_faint_texts
 
 pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 
@@ -95,6 +95,19 @@ def test_a_comparison_is_legible_on_a_phone(page: Path, tmp_path: Path) -> None:
     with Tab(page.as_uri(), tmp_path / "profile") as tab:
         check_widths(tab)
         assert list_faint_texts(tab) == []
+
+
+def test_a_phone_gets_the_narrow_layout_of_each_figure(page: Path, tmp_path: Path) -> None:
+    """If this fails, a slide is shrunk until its labels cannot be read."""
+    is_upright = "[...document.images].map(image => image.naturalHeight > image.naturalWidth)"
+    with Tab(page.as_uri(), tmp_path / "profile", width=360) as tab:
+        assert tab.find(is_upright) == [True] * page.read_text().count("<img ")
+
+
+def test_no_printed_page_of_a_comparison_is_nearly_empty(page: Path, tmp_path: Path) -> None:
+    """If this fails, the assumptions take a sheet of their own."""
+    with Tab(page.as_uri(), tmp_path / "profile") as tab:
+        check_printed_pages(tab)
 
 
 def test_the_page_prints_on_two_sheets(page: Path, tmp_path: Path) -> None:

@@ -23,7 +23,8 @@ from sengu.models.base.system import ProposedChange
 from tests.support.chromium import CHROMIUM, Tab
 from tests.support.few_trials import one_trial_each
 from tests.support.given_sweeps import given_sweep, scorecard_of
-from tests.support.page_layout import check_widths, list_faint_texts
+from tests.support.page_layout import check_printed_pages, check_widths, list_faint_texts
+from tests.support.page_text import check_agreement
 
 pytestmark = pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
 
@@ -50,8 +51,9 @@ def review() -> Review:
             PROFILE,
             StudyRequest().choose_method(),
             prices=Prices(1200, 300, "EUR"),
-            included=[make_study(count) for count in (2, 6, 10)],
         )
+        for count in (2, 6, 10):
+            plan = plan.include(make_study(count))
         execution = build_execution(1, None, None)
         return add_changes(run_review(plan, execution), execution)
 
@@ -92,7 +94,7 @@ def test_a_phone_shows_the_changes_at_once(review, show) -> None:
 
     (title,), (decision,), (front,) = (read(tab, each) for each in ("h1", ".decision", "main"))
     assert re.fullmatch(
-        r"Make \d changes: .*(long split brains end|risk falls .* none seen)", title
+        r"Make \d changes: .*(long split brains end|risk falls .* none seen \(rough\))", title
     )
     free = r"Steps .* alone need no purchase\. The loss of west is then fatal\."
     assert re.fullmatch(f"The plan needs 1 more site.* {free}", decision)
@@ -112,6 +114,45 @@ def test_no_table_hides_a_column(review, show) -> None:
     label = "getComputedStyle(document.querySelector('#study-2 td[class]'), '::before').content"
     assert "1s" in tab.find(label).replace(" ", "")
     check_widths(tab)
+
+
+def test_a_sweep_keeps_its_label_on_a_phone(review, show) -> None:
+    """If this fails, the columns are only numbers, and nothing says of which setting."""
+    tab = show(review)
+    shown = "[...document.querySelectorAll('.included thead td')].map(td => td.checkVisibility())"
+    assert tab.find(shown) == [True] * 3
+    assert read(tab, ".included thead td") == ["interval"] * 3
+
+
+@pytest.mark.parametrize("studies", [(), (0,), (1, 0), (0, 1, 2)])
+def test_no_printed_page_is_nearly_empty(review, show, studies) -> None:
+    """If this fails, a few assumptions or a small sweep take a sheet of their own."""
+    included = [review.plan.included[index] for index in studies]
+    tab = show(replace(review, plan=replace(review.plan, included=included)))
+
+    # Longer notes move every later page break.
+    for height_mm in (0, 30, 70):
+        tab.find(f"document.querySelector('#numbers').style.paddingTop = '{height_mm}mm'")
+        check_printed_pages(tab)
+
+
+def test_the_page_agrees_with_itself(review) -> None:
+    """If this fails, a fault has two frequencies, or a figure two values."""
+    alone = replace(review, plan=replace(review.plan, included=()))
+    check_agreement(render_page(alone, {"downtime": [], "incidents": []}))
+
+
+def test_a_raised_figure_has_its_previous_value(review, show) -> None:
+    """If this fails, "raised to 2 min" seems to contradict today's 41 min."""
+    today = review.annual[review.subject, review.first_profile]
+    final = review.milestones[len(review.changes.steps)]
+    undone = replace(review, milestones={1: final, len(review.changes.steps): today})
+    gains = read(show(undone), ".gain div")
+
+    row = next(row for row in review.scorecard.grid.rows if row.label == "Lost writes")
+    before, after = row.cells[0].text, row.cells[-1].text
+    assert f"lost writes cut to {after}" in gains
+    assert f"lost writes raised from {after} to {before}" in gains
 
 
 def test_all_text_has_enough_contrast(review, show) -> None:

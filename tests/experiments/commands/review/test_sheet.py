@@ -27,6 +27,7 @@ from sengu.experiments.text.advice.before_after import FaultEffect
 from sengu.models.base.system import ProposedChange
 from tests.support.chromium import CHROMIUM, Tab
 from tests.support.few_trials import one_trial_each
+from tests.support.page_layout import PAPERS_MM
 
 DESIGN = """\
 hosts: {a: eu-central-1a, b: eu-central-1b, c: eu-central-1b}
@@ -39,7 +40,6 @@ faults:
   crash: {fault: down, on: hosts, mtbf: 1y, mttr: 20min}
   cut: {fault: cut, on: site-paths, mtbf: 1y, mttr: 30min}
 """
-PAPERS_MM = {"A4": (210, 297), "Letter": (216, 279)}
 
 ONLY_SHEET = "<style>main > :not(#sheet) { display: none }</style>"
 WIDER_FONT = "<style>#sheet { letter-spacing: 0.04em; line-height: 1.36 }</style>"
@@ -186,6 +186,17 @@ def test_a_design_without_steps_has_a_decision(review: Review) -> None:
     sheet = read_sheet(render(with_subject(unchanged, outlook=review.outlook)))
     assert "No change is recommended On average " in sheet
     assert not re.search(r"(All \d|Both) steps", sheet) and "The steps" not in sheet
+
+
+def test_a_plan_without_steps_names_the_constraints(review: Review) -> None:
+    """If this fails, the design seems to be beyond help, although a constraint forbids the cure."""
+    with one_trial_each():
+        unchanged = run_review(review.plan, build_execution(1, None, None))
+    plan = replace(unchanged.changes, forbidden_by=("new-sites: 0", "power-control: no"))
+    forbidden = with_subject(unchanged, plan=plan, outlook=review.outlook)
+
+    reason = "“new-sites: 0” and “power-control: no” forbid what would help"
+    assert f"No change is recommended: {reason} On average " in read_sheet(render(forbidden))
 
 
 def test_each_profile_has_its_figures(tmp_path: Path) -> None:
