@@ -167,7 +167,7 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     ]
     runs = pd.DataFrame(rows, columns=[*PAIRED_BY, DOWNTIME.column])
     sweep = SweptPoints(given_years(runs, summaries), summaries)
-    assert title_of_sweep(sweep) == "With x 30 s, downtime rises from 90 to 297 s a year"
+    assert title_of_sweep(sweep) == "With x 30 s, downtime rises from 1.5 to 5 min a year"
 
 
 def wide_interval(estimate: float) -> Interval:

@@ -89,7 +89,7 @@ def test_a_comparison_has_its_reasons() -> None:
     title, lines = choose_design(make_review())
     assert (
         title
-        == "Keep “fast”: with “safe”, downtime rises from 100 to 300 s, although lost writes fall"
+        == "Keep “fast”: with “safe”, downtime rises from 1.7 to 5 min, although lost writes fall"
     )
     assert lines == [("Cause", "Most of the difference in downtime comes from crash (a).")]
 
@@ -100,12 +100,12 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
     review.annual["fast", "any"] = make_year(100, 500, lost_error=2000)
     decide(review)
     title, _ = choose_design(review)
-    assert title == "Keep “fast”: with “safe”, downtime rises from 100 to 300 s a year"
+    assert title == "Keep “fast”: with “safe”, downtime rises from 1.7 to 5 min a year"
 
     review.annual = dict(reversed(review.annual.items()))
     decide(review)
     title, _ = choose_design(review)
-    assert title == "Choose “fast”: downtime falls from 300 to 100 s a year"
+    assert title == "Choose “fast”: downtime falls from 5 to 1.7 min a year"
 
     review.plan.slo = None
     rows = build_rows(review)
@@ -116,7 +116,7 @@ def test_an_insignificant_disadvantage_is_no_trade_off_and_not_green() -> None:
 def test_a_title_warns_of_a_design_that_loses_a_failover() -> None:
     """If this fails, a page would weigh a design without saying that it never fails over."""
     title, _ = choose_design(decide(make_review(), fatal="safe"))
-    assert title.endswith("downtime rises from 100 to 300 s, and nothing fails over")
+    assert title.endswith("downtime rises from 1.7 to 5 min, and nothing fails over")
 
 
 def test_a_trade_off_is_named_with_both_sides() -> None:
