@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from typing import Any
+from typing import Any, Final
 
 from sengu.experiments.api.designs import Design, Profile, format_yaml_value
 from sengu.experiments.commands.base.current_values import find_current
@@ -17,7 +17,10 @@ from sengu.experiments.spec.resolved import resolved_tree
 from sengu.experiments.study.plan import StudyPoint
 from sengu.experiments.study.serialization import iter_differences
 from sengu.experiments.study.spec_json import drop_descriptions
-from sengu.models.assembly.design.design import DESCRIPTIVE, DesignSpec
+from sengu.models.assembly.design.design import DesignSpec
+
+_IGNORED: Final = ("title", "description", "provenance", "constraints")
+"""The keys that change neither a study's figures nor its advice; ``keep`` is compared apart."""
 
 
 def list_baseline_differences(
@@ -136,8 +139,8 @@ def _compare_point(
 
 
 def _read_design(design: DesignSpec) -> dict[str, Any]:
-    """Return the values of a design that a simulation reads."""
-    values = {key: value for key, value in resolved_tree(design).items() if key not in DESCRIPTIVE}
+    """Return the values of a design on which a study's answer depends."""
+    values = {key: value for key, value in resolved_tree(design).items() if key not in _IGNORED}
 
     # Mappings are equal whatever the order of their keys.
     for service, hosts in design.line_order.items():
