@@ -12,6 +12,7 @@ from sengu.experiments.estimate.analysis.first_year import (
 )
 from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES, read_priorities
 from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.survey import FaultOutcome
@@ -83,6 +84,10 @@ def list_caveats(review: Review) -> Iterator[Caveat]:
         yield Caveat("Failed runs", f"{runs} failed; no number includes them.")
     for note in review.stored.describe_version():
         yield Caveat("Version", note)
+
+    priorities = read_priorities(next(iter(review.specs.values())))
+    if priorities != NO_PRIORITIES:
+        yield Caveat("Priorities", f"The findings and the advice follow {priorities.text}.")
 
     for name in review.designs:
         suffix = f" ({name})" if len(review.designs) > 1 else ""

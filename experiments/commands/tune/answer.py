@@ -62,6 +62,7 @@ from sengu.experiments.config_files.assembly.instructions import list_steps
 from sengu.experiments.config_files.base.instructions import Step
 from sengu.experiments.display.progress import emit, show_progress
 from sengu.experiments.estimate.analysis.sweep.grid import read_variation
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.experiments.estimate.size_limit import refuse_large_design
 from sengu.experiments.results.metrics import (
     DOWNTIME,
@@ -134,6 +135,8 @@ def tune_timeouts(
     causes = [unreachable_rate.cause] if unreachable_rate else []
     rates = [*describe_rates(design.spec, profile.name, profile.spec, causes)]
     rates += describe_mistakes([profile.spec])
+    if baseline.priorities != NO_PRIORITIES and not bounds:
+        rates.append(f"Chosen by the priorities {baseline.priorities.text}.")
     within_bounds = not goal.excess(best)
     return Tuning(
         design_input,

@@ -1,14 +1,16 @@
 """Base class of runbooks: an operator's actions on a data store, with or without a manager."""
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.server import Server
-from sengu.models.base.people.operator import Operator
 from sengu.models.base.stores.failover import Manager
 from sengu.models.base.stores.store import Clusters, Store
 from sengu.sim.state import Entity, hidden, state
+
+if TYPE_CHECKING:
+    from sengu.models.base.people.operator import Operator
 
 D_co = TypeVar("D_co", bound=Store, covariant=True)
 
