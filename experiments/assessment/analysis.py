@@ -37,8 +37,8 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.estimator import OnProgress
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults

@@ -113,7 +113,7 @@ class FaultTrials(NamedTuple):
 
 
 def _write_result(result: FaultResult) -> dict[str, Any]:
-    values = {name: value for name, value in vars(result).items() if name != "worst"}
+    values = result.stored_values
     values["shares"] = {harm.name: share for harm, share in result.shares.items()}
     values["ended_by_operator"] = [harm.name for harm in result.ended_by_operator]
     return values

@@ -5,6 +5,7 @@ from statistics import median
 from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S, Consequences
+from sengu.experiments.outcomes.durations import PERSON, OutageDuration
 from sengu.experiments.outcomes.failure_modes import (
     CLEAN_RESTART,
     QUICK_RESTART,
@@ -12,9 +13,15 @@ from sengu.experiments.outcomes.failure_modes import (
     FailureMode,
 )
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import PERSON, OutageDuration, fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.result_words import (
+    UNTIL_AN_OPERATOR_ACTS,
+    name_affected_users,
+    write_downtime,
+    write_duration,
+)
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
@@ -242,7 +249,7 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
     if harm == "split brain":
         return _describe_split_brain(outcome)
 
-    if fault_row(outcome).requires_operator:
+    if summarise(outcome).requires_operator:
         return "redundancy stays lost until an operator acts"
     return "redundancy returns by itself"
 
@@ -250,7 +257,7 @@ def describe_effect(outcome: FaultOutcome, harm: HarmKind) -> str:
 def _describe_loss(outcome: FaultOutcome) -> str:
     """Describe the worst loss of writes, or of all data."""
     if not outcome.erased:
-        return _describe_lost_writes(fault_row(outcome).writes_lost)
+        return _describe_lost_writes(summarise(outcome).most_writes_lost)
     if not outcome.several_stores:
         return "all data is lost"
 
@@ -276,8 +283,8 @@ def _describe_lost_writes(writes: int) -> str:
 
 def _describe_split_brain(outcome: FaultOutcome) -> str:
     """Describe the worst split brain. Lost writes are mentioned if that very trial has them."""
-    row = fault_row(outcome)
-    if not row.two_masters.ends:
+    row = summarise(outcome)
+    if not row.worst_split_brain.ends:
         return "there is only one master"
 
     longest_stores, shorter_splits_s = _separate_stores(outcome)
@@ -285,7 +292,7 @@ def _describe_split_brain(outcome: FaultOutcome) -> str:
     if longest_stores:
         masters += f" of {join_words(longest_stores)}"
 
-    duration = _describe_duration(row.two_masters)
+    duration = _describe_duration(row.worst_split_brain)
     if shorter_splits_s:
         other_stores = join_words(list(shorter_splits_s))
         other_duration = format_seconds(max(shorter_splits_s.values()))
@@ -293,11 +300,11 @@ def _describe_split_brain(outcome: FaultOutcome) -> str:
 
     loses_writes = round(outcome.trial_of("split brain").split_writes_lost) > 1
     if not loses_writes:
-        is_serving = row.worst.is_brief or not row.affects_all_users
+        is_serving = row.worst_outage.is_brief or not row.can_affect_all_users
         impact = "but only one is used" if is_serving else "and users are down"
         return f"{masters} are writable {duration}, {impact}"
 
-    if row.two_masters.is_brief:
+    if row.worst_split_brain.is_brief:
         most_lost = max(trial.split_writes_lost for trial in outcome.trials)
         loss = _describe_lost_writes(round(most_lost))
     else:
@@ -324,30 +331,31 @@ def _separate_stores(outcome: FaultOutcome) -> tuple[list[str], dict[str, float]
 
 def describe_outage(outcome: FaultOutcome) -> str:
     """Describe the impact of a fault on users as a clause."""
-    row = fault_row(outcome)
-    if row.worst.is_brief:
-        if not row.downtime_cell:
+    row = summarise(outcome)
+    if row.worst_outage.is_brief:
+        if not write_downtime(row):
             return "no request fails"
-        return f"{row.affected_users} wait {row.downtime_cell}"
+        return f"{name_affected_users(row)} wait {write_downtime(row)}"
 
-    is_total = outcome.masterless and row.affects_all_users
-    impact = "nobody can write" if is_total else f"{row.affected_users} are down"
-    text = f"{impact} {describe_relapse(outcome)}{_describe_duration(row.worst)}"
+    is_total = outcome.masterless and row.can_affect_all_users
+    impact = "nobody can write" if is_total else f"{name_affected_users(row)} are down"
+    duration = _describe_duration(row.worst_outage, yields_to_operator=row.yields_to_operator)
+    text = f"{impact} {describe_relapse(outcome)}{duration}"
 
     # The median outage is brief, so only some trials have the lasting one.
-    if row.down.is_brief:
+    if row.median_outage.is_brief:
         text += f", in {len(_list_lasting_trials(outcome))} of {len(outcome.trials)} trials"
     return text
 
 
 def explain_slow_failover(outcome: FaultOutcome) -> str:
     """Return the cause of the median outage in a few words; empty unless that one is slow."""
-    row = fault_row(outcome)
+    row = summarise(outcome)
     if not row.is_slow:
         return ""
 
     recovered = [trial for trial in outcome.trials if trial.serving not in LASTING_RETURNS]
-    median_s = row.down.seconds
+    median_s = row.median_outage.seconds
     typical = min(
         recovered or outcome.trials, key=lambda trial: abs(trial.total_downtime_s - median_s)
     )
@@ -356,7 +364,7 @@ def explain_slow_failover(outcome: FaultOutcome) -> str:
 
 def describe_relapse(outcome: FaultOutcome, lead: str = "for ") -> str:
     """Describe the first outage if a lasting one always begins after the repair; or return ""."""
-    if fault_row(outcome).worst.ends != PERSON:
+    if summarise(outcome).worst_outage.ends != PERSON:
         return ""
 
     first_outages_s = [trial.first_outage_s for trial in _list_lasting_trials(outcome)]
@@ -370,16 +378,20 @@ def _list_lasting_trials(outcome: FaultOutcome) -> list[Consequences]:
     return [trial for trial in outcome.trials if trial.serving in LASTING_RETURNS]
 
 
-def _describe_duration(duration: OutageDuration) -> str:
+def _describe_duration(duration: OutageDuration, *, yields_to_operator: bool | None = False) -> str:
     """Describe the longest duration of a harm in an outcome's trials."""
     if duration.is_brief:
-        return f"for {duration.text}"
-    if duration.ends == PERSON:
-        return "until an operator acts"
+        return f"for {write_duration(duration)}"
+    if duration.ends == PERSON or yields_to_operator:
+        return UNTIL_AN_OPERATOR_ACTS
+
+    text = "until it is repaired"
+    if yields_to_operator is None:
+        text += " or worked around"
     if duration.seconds < SLOW_RECOVERY_S:
-        return "until it is repaired"
+        return text
     # A few trials show no upper limit.
-    return f"until it is repaired, and in one trial {format_seconds(duration.seconds)} longer"
+    return f"{text}, and in one trial {format_seconds(duration.seconds)} longer"
 
 
 def hosts_of_masters(design: DesignSpec, placement: Placement = INITIAL) -> dict[str, str]:

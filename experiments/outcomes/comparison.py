@@ -10,8 +10,8 @@ from enum import Enum, auto
 from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.outcomes.consequences import LONG_S
+from sengu.experiments.outcomes.durations import OutageDuration
 from sengu.experiments.outcomes.fault_result import NEW_SHARE, FaultResult, Harm
-from sengu.experiments.outcomes.fault_row import OutageDuration
 from sengu.experiments.results.margins import (
     LARGE_S,
     LARGE_WRITES,
@@ -206,29 +206,29 @@ def _list_grown(before: FaultResult, after: FaultResult, margins: Margins) -> It
 def _list_grown_extremes(
     before: FaultResult, after: FaultResult, margins: Margins, writes: Margin
 ) -> Iterator[Quantity]:
-    old, new = before.worst, after.worst
-    if old.outage.is_brief and new.outage.is_brief:
-        is_sure = new.outage.seconds - old.outage.seconds >= margins.chance_s
-        is_longer = _outlasts(old.outage, new.outage, margins)
-        is_graver = is_longer and (is_sure or _agree(before, after))
+    old, new = before.worst_outage, after.worst_outage
+    if old.is_brief and new.is_brief:
+        is_sure = new.seconds - old.seconds >= margins.chance_s
+        is_graver = _outlasts(old, new, margins) and (is_sure or _agree(before, after))
     else:
-        is_wider = old.outage.ends == new.outage.ends and _is_wider(old.share, new.share)
-        is_narrower = old.outage.ends == new.outage.ends and _is_wider(new.share, old.share)
-        is_graver = is_wider or (_outlasts(old.outage, new.outage, margins) and not is_narrower)
+        is_wider = old.ends == new.ends and _is_wider(before.worst_share, after.worst_share)
+        is_narrower = old.ends == new.ends and _is_wider(after.worst_share, before.worst_share)
+        is_graver = is_wider or (_outlasts(old, new, margins) and not is_narrower)
     if is_graver:
         yield Quantity.WORST_OUTAGE
 
-    if _outlasts(old.split_brain, new.split_brain, margins):
-        is_sure = new.split_brain.seconds - old.split_brain.seconds >= margins.chance_s
-        are_brief = old.split_brain.is_brief and new.split_brain.is_brief
-        if is_sure or not are_brief or _are_mostly_longer(old.splits_s, new.splits_s):
+    old, new = before.worst_split_brain, after.worst_split_brain
+    if _outlasts(old, new, margins):
+        is_sure = new.seconds - old.seconds >= margins.chance_s
+        are_brief = old.is_brief and new.is_brief
+        if is_sure or not are_brief or _are_mostly_longer(before.splits_s, after.splits_s):
             yield Quantity.WORST_SPLIT_BRAIN
 
-    if _exceeds(old.writes_lost, new.writes_lost, writes):
+    if _exceeds(before.most_writes_lost, after.most_writes_lost, writes):
         yield Quantity.WORST_LOST_WRITES
-    if new.recovery > old.recovery:
+    if after.recovery_rank > before.recovery_rank:
         yield Quantity.RECOVERY
-    if new.requires_operator and not old.requires_operator:
+    if after.requires_operator and not before.requires_operator:
         yield Quantity.OPERATOR
 
 

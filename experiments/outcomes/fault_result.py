@@ -1,17 +1,19 @@
-"""`FaultResult`: the outcome of one fault in one design, as numbers and enums.
+"""`FaultResult`: the part of a `PlacedResults` for one placement, as numbers and enums.
 
-``comparison.py`` compares two of them, and `PlacedResults` has one for each placement.
+Tables, vetoes and gates all read it, and ``comparison.py`` compares two of them.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from enum import Enum
-from typing import Final, NamedTuple
+from typing import Any, Final
 
-from sengu.experiments.outcomes.fault_row import NO_DURATION, OutageDuration
+from sengu.experiments.outcomes.consequences import LASTING_RETURNS, RETURNS, Return
+from sengu.experiments.outcomes.durations import NO_DURATION, SLOW, OutageDuration
 from sengu.experiments.results.margins import NOTEWORTHY
 from sengu.experiments.results.metrics import WRITES_LOST
 from sengu.experiments.results.statistics.rates import proportion
+from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import ALL_USERS
 
@@ -38,23 +40,7 @@ FATAL: Final = (Harm.DATA_LOST, Harm.DOWN, Harm.TWO_MASTERS)
 """The harms that do not end by themselves."""
 
 
-class WorstTrials(NamedTuple):
-    """The worst of each harm in any trial of a fault, rounded as a table prints it.
-
-    Attributes:
-        share: the largest share of the users who are down.
-        recovery: the `recovery_rank` of the service.
-        requires_operator: whether an operator must restore the service or the redundancy.
-        splits_s: the split brain of each trial.
-    """
-
-    outage: OutageDuration = NO_DURATION
-    split_brain: OutageDuration = NO_DURATION
-    share: float = 1.0
-    writes_lost: int = 0
-    recovery: int = 0
-    requires_operator: bool = False
-    splits_s: tuple[float, ...] = ()
+_UNSTORED: Final = frozendict(is_stored=False)
 
 
 @dataclass(frozen=True, kw_only=True, eq=False)
@@ -75,8 +61,17 @@ class FaultResult:
         promotes_replica: whether a master is replaced in any trial.
         is_down_after_repair: whether every lasting outage begins only with the repair.
         is_split_after_repair: the same for every lasting split brain.
-        yields_to_operator: whether an operator on call ends the lasting outage before the repair.
-        worst: the worst trials, which only a gate judges; a study does not store them.
+        yields_to_operator: as in `FaultOutcome`.
+
+    A study does not store the other attributes. Their durations are rounded as they are printed.
+
+    Attributes:
+        median_outage, worst_outage, worst_split_brain: of all trials, however they end.
+        splits_s: the split brain of each trial.
+        worst_share: the largest share of the users who are down.
+        most_writes_lost: the acknowledged writes that the worst trial loses.
+        recovery: the worst way in which the service recovers.
+        is_unprotected: whether only the redundancy stays lost until an operator acts.
     """
 
     trials: int = 1
@@ -94,8 +89,22 @@ class FaultResult:
     promotes_replica: bool = False
     is_down_after_repair: bool = False
     is_split_after_repair: bool = False
-    yields_to_operator: bool = False
-    worst: WorstTrials = field(default_factory=WorstTrials)
+    yields_to_operator: bool | None = None
+
+    median_outage: OutageDuration = field(default=NO_DURATION, metadata=_UNSTORED)
+    worst_outage: OutageDuration = field(default=NO_DURATION, metadata=_UNSTORED)
+    worst_split_brain: OutageDuration = field(default=NO_DURATION, metadata=_UNSTORED)
+    splits_s: tuple[float, ...] = field(default=(), metadata=_UNSTORED)
+    worst_share: float = field(default=1.0, metadata=_UNSTORED)
+    most_writes_lost: int = field(default=0, metadata=_UNSTORED)
+    recovery: Return = field(default="never gone", metadata=_UNSTORED)
+    is_unprotected: bool = field(default=False, metadata=_UNSTORED)
+
+    @property
+    def stored_values(self) -> dict[str, Any]:
+        """The attributes that a study stores, by name."""
+        names = [each.name for each in fields(FaultResult) if each.metadata.get("is_stored", True)]
+        return {name: getattr(self, name) for name in names}
 
     @property
     def harms(self) -> list[Harm]:
@@ -176,3 +185,39 @@ class FaultResult:
     def severity(self) -> tuple[float, ...]:
         """A sort key that is greater for worse trials."""
         return *map(self.share_of, Harm), self.loses_writes, self.wait_s
+
+    # The worst trials
+
+    def duration_of(self, harm: HarmKind) -> OutageDuration:
+        """Return the longest outage, or for the other harms the longest split brain."""
+        return self.worst_outage if harm == "outage" else self.worst_split_brain
+
+    @property
+    def longest_harm(self) -> OutageDuration:
+        """The longer of the outage and the split brain."""
+        return max(self.worst_outage, self.worst_split_brain)
+
+    @property
+    def is_lasting(self) -> bool:
+        """Whether an outage or a split brain lasts until the repair, or until an operator acts."""
+        return self.recovery in LASTING_RETURNS
+
+    @property
+    def recovery_rank(self) -> int:
+        """A sort key that is greater for a worse recovery; 0 if that is automatic."""
+        return max(0, RETURNS.index(self.recovery) - 1)
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether the median outage ends by itself, but only after more than `SLOW`."""
+        return self.median_outage.is_brief and self.median_outage > SLOW
+
+    @property
+    def requires_operator(self) -> bool:
+        """Whether an operator must act to restore service or redundancy."""
+        return self.is_unprotected or self.recovery == "by a person"
+
+    @property
+    def can_affect_all_users(self) -> bool:
+        """False if every outage leaves a notable share of the users served."""
+        return self.worst_share >= ALL_USERS

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple, Self
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 
 if TYPE_CHECKING:
-    from sengu.experiments.outcomes.survey import FaultOutcome
+    from sengu.experiments.outcomes.fault_outcome import FaultOutcome
     from sengu.models.assembly.design.design import DesignSpec
 
 

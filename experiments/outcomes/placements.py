@@ -16,7 +16,7 @@ from sengu.experiments.outcomes.master_addresses import (
 )
 from sengu.experiments.phrases import join_words
 from sengu.models.base.override import format_names, quote_name
-lazy from sengu.experiments.outcomes.survey import FaultOutcome
+lazy from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 lazy from sengu.models.assembly.design.design import DesignSpec
 
 UNTIL_MOVED: Final = "until a Sentinel moves"

@@ -1,16 +1,15 @@
 """Summarise the trials of one fault as a `FaultResult`."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import fields
 from statistics import median, median_low
 from typing import Final
 
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS, LONG_S, Consequences
-from sengu.experiments.outcomes.fault_result import NEW_SHARE, FaultResult, Harm, WorstTrials
-from sengu.experiments.outcomes.fault_row import fault_row, recovery_rank
+from sengu.experiments.outcomes.durations import find_median, measure_outage, measure_split_brain
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.fault_result import NEW_SHARE, FaultResult, Harm
 from sengu.experiments.outcomes.placed_results import PlacedResults, place_results
 from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import Margin
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import ALL_USERS
@@ -42,6 +41,7 @@ class TrialSummary(FaultResult):
         is_long = median(usual_s) >= LONG_S
         long = [t for t, s in zip(trials, waits_s, strict=True) if is_long and (s or 0) >= LONG_S]
 
+        outages = sorted(map(measure_outage, trials))
         shares = {harm: len(each) / len(trials) for harm, each in self._trials_by_harm.items()}
         super().__init__(
             trials=len(trials),
@@ -59,7 +59,16 @@ class TrialSummary(FaultResult):
             promotes_replica=any(trial.failover_s is not None for trial in trials),
             is_down_after_repair=self._is_down_after_repair(),
             is_split_after_repair=self._is_split_after_repair(),
-            worst=_find_worst(outcome),
+            yields_to_operator=outcome.yields_to_operator,
+            median_outage=find_median(outages).rounded,
+            worst_outage=outages[-1].rounded,
+            worst_split_brain=max(map(measure_split_brain, trials)).rounded,
+            splits_s=tuple(trial.split_brain_s for trial in trials),
+            worst_share=outcome.unserved.share,
+            most_writes_lost=round(outcome.writes_lost) if outcome.writes_lost >= 1 else 0,
+            recovery=outcome.service,
+            # An operator who must act anyway restores the protection, too.
+            is_unprotected=outcome.unprotected and outcome.service != "by a person",
         )
 
     def select(self, harm: Harm) -> list[Consequences]:
@@ -68,8 +77,7 @@ class TrialSummary(FaultResult):
 
     def detach(self) -> FaultResult:
         """Return the record that a study stores."""
-        stored = [field.name for field in fields(FaultResult) if field.name != "worst"]
-        return FaultResult(**{name: getattr(self, name) for name in stored})
+        return FaultResult(**self.stored_values)
 
     def _measure_wait_s(self, trial: Consequences) -> float | None:
         """Return the outage of a trial, without a brief second one when a lost host returns."""
@@ -123,19 +131,6 @@ def _find_usual_share(trials: Sequence[Consequences]) -> float:
     """Return the median share of the users whom some trials leave unserved; 1 without trials."""
     shares = [trial.unserved.share for trial in trials]
     return 1.0 if not shares or median(shares) >= ALL_USERS else median_low(shares)
-
-
-def _find_worst(outcome: FaultOutcome) -> WorstTrials:
-    row = fault_row(outcome)
-    return WorstTrials(
-        outage=row.worst,
-        split_brain=row.two_masters,
-        share=outcome.unserved.share,
-        writes_lost=row.writes_lost,
-        recovery=recovery_rank(row.returns),
-        requires_operator=row.requires_operator,
-        splits_s=tuple(trial.split_brain_s for trial in outcome.trials),
-    )
 
 
 def split_at_gaps(waits_s: Iterable[float]) -> list[list[float]]:

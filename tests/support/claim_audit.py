@@ -18,7 +18,7 @@ from typing import Any, Final, NamedTuple, get_args
 import sengu
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.cli import main
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.text.outcomes.replay_commands import finding_command
 from sengu.models.base.spec.blocks import iter_blocks
 from sengu.models.base.spec.quantities import file_key

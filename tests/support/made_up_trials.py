@@ -3,8 +3,8 @@
 import sengu
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.verdict.verdict import design_verdict
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from sengu.models.base.stores.cause import Cause
 from tests.support.single_faults import HOST_CRASHES, make_trial, modes_of

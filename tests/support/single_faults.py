@@ -23,7 +23,8 @@ from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.outcomes.consequences import Consequences
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, FailureMode, possible_faults
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.survey import FaultOutcome, sort_worst_first, survey_faults
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome, sort_worst_first
+from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.spec.profile import ProfileSpec
 
 _CRASH = {"fault": "down", "on": "hosts", "every": "5y", "lasts": "5min", "source": "assumed"}

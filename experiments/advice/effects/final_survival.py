@@ -28,10 +28,10 @@ from sengu.experiments.assessment.verdict.survival import (
     select_lasting_trials,
 )
 from sengu.experiments.outcomes.failure_modes import FailureMode
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import NEW_SHARE
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec

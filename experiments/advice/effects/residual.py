@@ -15,10 +15,11 @@ from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.assessment.verdict.survival import Survival
+from sengu.experiments.outcomes.durations import PERSON
 from sengu.experiments.outcomes.failure_modes import QUICK_RESTART
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import PERSON, fault_row
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.models.assembly.design.design import DesignSpec
 
 _SHOWN_COSTS: Final = 2
@@ -59,7 +60,7 @@ class RemainingCost(NamedTuple):
     def needs_operator(self) -> bool:
         """Whether the harm lasts until an operator acts, which an annual mean would hide."""
         cost = self.regression
-        return fault_row(cost.outcome).duration_of(cost.harm).ends == PERSON
+        return summarise(cost.outcome).duration_of(cost.harm).ends == PERSON
 
     @property
     def text(self) -> str:

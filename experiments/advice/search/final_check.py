@@ -27,8 +27,8 @@ from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.decisions.materiality import ANNUAL_SHARE
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
-from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.results.margins import MANY_WRITES
 
 MAX_SAFEGUARDS: Final = 2
@@ -47,15 +47,15 @@ def check_final_design(search: StepSearch, steps: PlanSteps) -> PlanSteps:
 
 def is_weakness(cost: Regression) -> bool:
     """Return whether a cost needs the check. Of rare or planned faults, only split brains do."""
-    before = fault_row(cost.before)
-    after = fault_row(cost.outcome)
+    before = summarise(cost.before)
+    after = summarise(cost.outcome)
     if cost.harm == "split brain":
-        return before.two_masters.is_brief and not after.two_masters.is_brief
+        return before.worst_split_brain.is_brief and not after.worst_split_brain.is_brief
 
     if cost.is_rare or cost.is_planned or not cost.is_serious:
         return False
     if cost.harm == "lost writes":
-        return before.writes_lost < MANY_WRITES
+        return before.most_writes_lost < MANY_WRITES
 
     if cost.mode.fault.kind == STOP_ALL:
         return False  # The operator who restarts all servers can make the master writable.

@@ -22,8 +22,8 @@ from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.verdict.failovers import Failover, list_failovers
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, reached_placements
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.models.base.system import ChangeKind, ProposedChange
 
 MAX_FAILOVER_S: Final = 60.0

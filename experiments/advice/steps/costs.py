@@ -15,8 +15,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.outcomes.failure_modes import FailureMode
-from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.survey import BATCH_SEEDS, FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.survey import BATCH_SEEDS
+from sengu.experiments.outcomes.trial_summary import summarise
 
 CLEAN_TRIALS: Final = 60
 """After so many trials without a harm, its probability is below 5 % (the rule of three)."""
@@ -103,13 +104,13 @@ def find_completion(
 
 def _is_removed(evaluator: FixEvaluator, step: PlanStep, cost: Regression) -> bool:
     after = replay_cost(evaluator, step.settings, cost)
-    if after is None or not fault_row(after).duration_of(cost.harm).is_brief:
+    if after is None or not summarise(after).duration_of(cost.harm).is_brief:
         return False
     return is_reduced(cost.outcome, after, cost.harm) and not _appears_in(cost, after)
 
 
 def _is_brief_outage(cost: Regression) -> bool:
-    return cost.harm == "outage" and fault_row(cost.outcome).worst.is_brief
+    return cost.harm == "outage" and summarise(cost.outcome).worst_outage.is_brief
 
 
 def _is_intermittent(cost: Regression) -> bool:
@@ -123,5 +124,5 @@ def _is_intermittent(cost: Regression) -> bool:
 
 def _appears_in(cost: Regression, outcome: FaultOutcome) -> bool:
     if cost.harm == "lost redundancy":
-        return fault_row(outcome).requires_operator
+        return summarise(outcome).requires_operator
     return worsened_harm(cost.before, outcome) == cost.harm

@@ -13,9 +13,15 @@ from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
-from sengu.experiments.outcomes.fault_row import REPAIR, fault_row
+from sengu.experiments.outcomes.durations import REPAIR
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.result_words import (
+    name_affected_users,
+    write_duration,
+    write_stores_suffix,
+)
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.base.system import ProposedChange
@@ -113,19 +119,20 @@ def _replay_table(evaluator: FixEvaluator, change: ProposedChange) -> Iterator[_
 
 def _format_harm(outcome: FaultOutcome, harm: HarmKind) -> str:
     """Format the amount of one harm: a number of writes, or a duration and whom it affects."""
-    row = fault_row(outcome)
+    row = summarise(outcome)
     if harm == "lost writes":
-        return "all" if outcome.erased else short_number(row.writes_lost)
+        return "all" if outcome.erased else short_number(row.most_writes_lost)
 
     longest = row.duration_of(harm)
     if longest.ends == REPAIR:
         longest = longest._replace(seconds=0.0)  # Omit the recovery time after the repair.
-    duration = longest.text
+    yields_to_operator = row.yields_to_operator if harm == "outage" else False
+    duration = write_duration(longest, yields_to_operator=yields_to_operator)
     if not duration:
         return "none"
 
     if harm != "outage":
-        return duration + row.stores_suffix
-    if row.affects_all_users:
+        return duration + write_stores_suffix(outcome)
+    if row.can_affect_all_users:
         return duration
-    return f"{duration} for {row.affected_users}"
+    return f"{duration} for {name_affected_users(row)}"

@@ -6,8 +6,8 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.findings.weaknesses import MAX_PLACEMENTS
 from sengu.experiments.assessment.verdict.survival import FatalFault, Survival, judge_losses
-from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL, reached_placements
+from sengu.experiments.outcomes.trial_summary import summarise
 
 
 def replay_losses(
@@ -38,4 +38,4 @@ def is_cured(evaluator: FixEvaluator, settings: Settings, loss: FatalFault) -> b
     """Return whether other overrides end the harm of a fatal loss, in one trial."""
     scenario = Scenario(settings, loss.placement)
     after = evaluator.trials.replay_one(scenario, loss.outcome.mode, evaluator.seeds[:1])
-    return after is not None and not fault_row(after).is_lasting
+    return after is not None and not summarise(after).is_lasting

@@ -18,9 +18,9 @@ from sengu.experiments.assessment.verdict.survival import (
 from sengu.experiments.outcomes.clauses import hosts_of_masters
 from sengu.experiments.outcomes.failure_modes import FailureMode, possible_faults
 from sengu.experiments.outcomes.fault import lose_host
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement, reached_placements
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -94,7 +94,7 @@ def _screen_placement(
 
     suspects = []
     for mode, outcome in table.items():
-        is_slow_loss = mode.fault.is_loss and fault_row(outcome).is_slow
+        is_slow_loss = mode.fault.is_loss and summarise(outcome).is_slow
         is_named = is_slow_loss or bool(name_fatal_harms(outcome))
         if (is_named and is_for_verdict) or (is_initial and _may_race(outcome, design)):
             suspects.append(mode)

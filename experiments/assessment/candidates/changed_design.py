@@ -9,7 +9,7 @@ from sengu.experiments.assessment.differences.variants import Scenario, Settings
 from sengu.experiments.assessment.differences.year_cache import YearCache
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.spec.catalogue import read_path
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import merge_settings

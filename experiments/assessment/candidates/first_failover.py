@@ -20,8 +20,8 @@ from sengu.experiments.assessment.differences.variants import BASELINE, Scenario
 from sengu.experiments.outcomes.clauses import list_stores_by_master
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import Harm
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.models.base.system import ProposedChange
 

@@ -17,7 +17,7 @@ from sengu.experiments.assessment.candidates.changes import (
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ProposedChange
@@ -87,10 +87,14 @@ def find_new_fatal_losses(
     losses = [mode for fault, mode in table if fault.is_loss and fault.target in targets]
 
     after = evaluator.trials.replay(Scenario(change.settings), losses, evaluator.seeds[:1])
-    fatal = [mode for mode, outcome in after.items() if not fault_row(outcome).worst.is_brief]
+    fatal = [
+        mode for mode, outcome in after.items() if not summarise(outcome).worst_outage.is_brief
+    ]
 
     before = evaluator.trials.replay(BASELINE, fatal, evaluator.seeds[:_USUAL_TRIALS])
-    return [mode.fault for mode, outcome in before.items() if fault_row(outcome).down.is_brief]
+    return [
+        mode.fault for mode, outcome in before.items() if summarise(outcome).median_outage.is_brief
+    ]
 
 
 def _propose_restorers(design: DesignSpec, losses: Sequence[Fault]) -> Iterator[ProposedChange]:

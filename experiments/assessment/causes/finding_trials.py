@@ -8,8 +8,8 @@ from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.screening import screen_change
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.simulation.maps import count_local_workers
 from sengu.models.base.system import ProposedChange
 

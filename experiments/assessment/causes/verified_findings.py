@@ -7,7 +7,7 @@ from sengu.experiments.assessment.causes.verification import verify_causes
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 
 
 def find_causes(

@@ -21,9 +21,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.outcomes.clauses import list_stores_by_master
 from sengu.experiments.outcomes.fault import lose_host
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 
 
 class TriedDesign(NamedTuple):

@@ -14,13 +14,9 @@ from sengu.experiments.outcomes.comparison import (
     compare_results,
 )
 from sengu.experiments.outcomes.consequences import LONG_S, Consequences
-from sengu.experiments.outcomes.fault_row import (
-    LONG,
-    PERSON,
-    fault_row,
-)
+from sengu.experiments.outcomes.durations import LONG, PERSON
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.results.margins import (
@@ -101,17 +97,19 @@ class FaultChange(NamedTuple):
             return ""
 
         worse = set(self.difference.worse)
-        new = fault_row(self.now)
-        if worse & _OF_OUTAGE and (self.now.down_worst_s > limit_s or new.worst.ends == PERSON):
+        new = summarise(self.now)
+        if worse & _OF_OUTAGE and (
+            self.now.down_worst_s > limit_s or new.worst_outage.ends == PERSON
+        ):
             return OUTAGE
 
-        is_long_split = self.now.split_brain_s > limit_s or new.two_masters.ends == PERSON
+        is_long_split = self.now.split_brain_s > limit_s or new.worst_split_brain.ends == PERSON
         if worse & _OF_SPLIT_BRAIN and is_long_split:
             return TWO_MASTERS
-        if Quantity.RECOVERY in worse and new.returns == "by a person":
+        if Quantity.RECOVERY in worse and new.recovery == "by a person":
             return OUTAGE
 
-        added_loss = new.writes_lost - fault_row(self.before).writes_lost
+        added_loss = new.most_writes_lost - summarise(self.before).most_writes_lost
         return LOST if Quantity.WORST_LOST_WRITES in worse and added_loss >= MANY_WRITES else ""
 
 
@@ -165,16 +163,16 @@ def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind 
     """Return the most serious harm of a fault that has grown by a large margin."""
     old, new = summarise(before), summarise(after)
     worse = compare_results(old, new, COSTS).worse
-    if Quantity.WORST_SPLIT_BRAIN in worse and new.worst.split_brain >= LONG:
+    if Quantity.WORST_SPLIT_BRAIN in worse and new.worst_split_brain >= LONG:
         return "split brain"
 
     # Of brief outages the median counts, since one split vote more among a few trials is chance.
     # A lasting one must end in a worse way, or stop more users.
-    if new.worst.outage.is_brief:
-        is_graver = old.worst.outage.is_brief and Quantity.WAIT in worse
+    if new.worst_outage.is_brief:
+        is_graver = old.worst_outage.is_brief and Quantity.WAIT in worse
     else:
         is_other = (
-            new.worst.outage.ends != old.worst.outage.ends or new.worst.share > old.worst.share
+            new.worst_outage.ends != old.worst_outage.ends or new.worst_share > old.worst_share
         )
         is_graver = is_other and Quantity.WORST_OUTAGE in worse
     if is_graver:
@@ -184,44 +182,47 @@ def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind 
 
 def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
     """Return whether a change makes a fault's harm lasting or total, or loses much more data."""
-    old = fault_row(before)
-    new = fault_row(after)
+    old = summarise(before)
+    new = summarise(after)
 
     if new.is_lasting and not old.is_lasting:
         return True
 
-    was_total = old.affects_all_users and not old.worst.is_brief
-    is_total = new.affects_all_users and not new.worst.is_brief
+    was_total = old.can_affect_all_users and not old.worst_outage.is_brief
+    is_total = new.can_affect_all_users and not new.worst_outage.is_brief
     if is_total and not was_total:
         return True
 
-    if old.two_masters.is_brief and not new.two_masters.is_brief:
+    if old.worst_split_brain.is_brief and not new.worst_split_brain.is_brief:
         return True
-    return _has_grown(old.writes_lost, new.writes_lost, SERIOUS_WRITES)
+    return _has_grown(old.most_writes_lost, new.most_writes_lost, SERIOUS_WRITES)
 
 
 def is_reduced(before: FaultOutcome, after: FaultOutcome, harm: HarmKind) -> bool:
     """Return whether a harm is much smaller on average, and never greater, without loss of data."""
-    old = fault_row(before)
-    new = fault_row(after)
+    old = summarise(before)
+    new = summarise(after)
 
-    if _has_grown(old.writes_lost, new.writes_lost, SERIOUS_WRITES):
+    if _has_grown(old.most_writes_lost, new.most_writes_lost, SERIOUS_WRITES):
         return False
     if worsened_harm(before, after) == "split brain":
         return False
 
-    no_longer_needs_operator = old.worst.ends == PERSON and new.worst.ends != PERSON
+    no_longer_needs_operator = old.worst_outage.ends == PERSON and new.worst_outage.ends != PERSON
     if harm == "outage" and no_longer_needs_operator:
         return True
 
     if harm == "split brain":
         if _ends_split_of_one_store(before, after):
             return True  # Each data store needs its own change.
-        still_loses = old.writes_lost > FEW_WRITES and new.writes_lost > ENOUGH * old.writes_lost
+        still_loses = (
+            old.most_writes_lost > FEW_WRITES
+            and new.most_writes_lost > ENOUGH * old.most_writes_lost
+        )
         if still_loses:
             return False
 
-    is_delay = harm == "outage" and old.worst.is_brief
+    is_delay = harm == "outage" and old.worst_outage.is_brief
     max_share = ENOUGH_FOR_DELAY if is_delay else ENOUGH
     old_amounts, new_amounts = measure_alike(harm, before, after)
     is_much_smaller = fmean(new_amounts) <= max_share * fmean(old_amounts)

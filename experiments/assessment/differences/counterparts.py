@@ -17,9 +17,10 @@ from sengu.experiments.outcomes.fault import (
     name_faults,
     simplify_partition,
 )
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.result_words import name_worst_share
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.models.assembly.design.design import DesignSpec
 
 SurveyedDesign = tuple[DesignSpec, Iterable[FaultOutcome]]
@@ -105,9 +106,25 @@ def _is_duplicate(
             twin = rows.get(faults)
             if twin is None or None in twin.found:
                 continue
-            if fault_row(twin.found[column]) == fault_row(outcome):
+            if _list_effects(twin.found[column]) == _list_effects(outcome):
                 return True
     return False
+
+
+def _list_effects(outcome: FaultOutcome | None) -> tuple[object, ...]:
+    """Return a key that is equal for faults whose rows in the table of all faults read the same."""
+    result = summarise(outcome)
+    stores = (outcome.two_masters_of, outcome.writes_lost_of) if outcome else ((), {})
+    return (
+        result.median_outage,
+        result.worst_outage,
+        result.worst_split_brain,
+        result.most_writes_lost,
+        result.recovery,
+        result.is_unprotected,
+        name_worst_share(result),
+        stores,
+    )
 
 
 class Counterparts:

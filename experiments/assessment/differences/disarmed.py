@@ -6,9 +6,9 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.restart_chains import list_chains, try_chains
 from sengu.experiments.assessment.differences.variants import BASELINE
 from sengu.experiments.outcomes.comparison import Quantity, compare_results
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.outcomes.placements import INITIAL
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 
 

@@ -13,8 +13,8 @@ from sengu.experiments.assessment.differences.year_cache import YearCache
 from sengu.experiments.outcomes.failure_modes import (
     REPAIRED_NS,
 )
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.reporter import SILENT, Reporter
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.profile import ProfileSpec

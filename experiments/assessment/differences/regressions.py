@@ -6,9 +6,10 @@ from typing import NamedTuple
 from sengu.experiments.assessment.differences.changes import is_serious, worsened_harm
 from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
 from sengu.experiments.outcomes.failure_modes import CLEAN_RESTART, OPERATIONS, FailureMode
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.result_words import write_downtime
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec
@@ -65,7 +66,7 @@ class Regression(NamedTuple):
         rarity = " (a rare fault)" if self.is_rare else ""
         text = f"when {self.when}{rarity}, {self.effect}"
         if self.is_slower_failover:
-            text += f" (now {fault_row(self.before).downtime_cell})"
+            text += f" (now {write_downtime(summarise(self.before))})"
         return text
 
     @property
@@ -73,8 +74,8 @@ class Regression(NamedTuple):
         """Whether users wait for the loss of a host with and without the change, but longer."""
         fault = self.mode.fault
         is_host_loss = fault.is_loss and fault.sort == "host"
-        is_wait = self.harm == "outage" and fault_row(self.outcome).worst.is_brief
-        was_wait = bool(fault_row(self.before).downtime_cell)
+        is_wait = self.harm == "outage" and summarise(self.outcome).worst_outage.is_brief
+        was_wait = bool(write_downtime(summarise(self.before)))
         return is_host_loss and is_wait and was_wait
 
 
@@ -88,8 +89,8 @@ def find_regression(
     """Return the most serious way in which a fault has become worse, if there is one."""
     harm = worsened_harm(before, after)
     if harm is None:
-        needed_operator = fault_row(before).requires_operator
-        needs_operator = fault_row(after).requires_operator
+        needed_operator = summarise(before).requires_operator
+        needs_operator = summarise(after).requires_operator
         if needed_operator or not needs_operator:
             return None
         harm = "lost redundancy"

@@ -16,7 +16,7 @@ from sengu.experiments.outcomes.failure_modes import (
     build_overlap,
 )
 from sengu.experiments.outcomes.fault import Fault, lose_host
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 

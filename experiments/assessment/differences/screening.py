@@ -15,10 +15,10 @@ from sengu.experiments.outcomes.failure_modes import (
     FailureMode,
 )
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement, list_exposed_masters
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.models.base.system import ProposedChange
 
 
@@ -134,9 +134,9 @@ def _list_fenced_faults(trials: TrialCache, scenario: Scenario) -> set[Fault]:
 
 def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
     """Return whether one trial of a fault is worse, or recovers differently, after a change."""
-    old = fault_row(before)
-    new = fault_row(after)
-    ends_differently = old.returns != new.returns or old.unprotected != new.unprotected
+    old = summarise(before)
+    new = summarise(after)
+    ends_differently = old.recovery != new.recovery or old.is_unprotected != new.is_unprotected
     if ends_differently and not after.harmless:
         return True
     return worsened_harm(before, after) is not None

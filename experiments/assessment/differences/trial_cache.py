@@ -21,7 +21,8 @@ from sengu.experiments.outcomes.failure_modes import (
     FailureMode,
 )
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.survey import FaultOutcome, survey_with
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.survey import survey_with
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.models.assembly.design.design import DesignSpec
 

@@ -11,9 +11,9 @@ from sengu.experiments.assessment.incidents.annual_share import AnnualShare, sum
 from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
 from sengu.experiments.outcomes.consequences import LONG_S
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.base.stores.cause import Cause
 
@@ -258,12 +258,12 @@ class Finding(NamedTuple):
 
     @property
     def _spares_some_users(self) -> bool:
-        return not fault_row(self.outcome).affects_all_users
+        return not summarise(self.outcome).can_affect_all_users
 
     @property
     def is_lasting(self) -> bool:
         """Whether the harm lasts until the fault is repaired, or an operator acts."""
-        duration = fault_row(self.outcome).duration_of(self.harm)
+        duration = summarise(self.outcome).duration_of(self.harm)
         return self.harm in ("outage", "split brain") and not duration.is_brief
 
     @property

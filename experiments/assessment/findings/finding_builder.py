@@ -8,8 +8,8 @@ from sengu.experiments.outcomes.clauses import (
     describe_fault,
     describe_fault_duration,
 )
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, UNTIL_MOVED, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import join_words
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec

@@ -5,8 +5,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare, describe_shares
 from sengu.experiments.outcomes.clauses import describe_any
-from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.result_words import name_affected_users
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.causes import HarmKind
@@ -41,7 +42,7 @@ def name_harm(finding: Finding) -> str:
 
     name = _HARM_NAMES[finding.harm]
     if finding.harm == "outage" and finding.reason:
-        name = f"{capitalise_first(fault_row(finding.outcome).affected_users)} are down"
+        name = f"{capitalise_first(name_affected_users(summarise(finding.outcome)))} are down"
     if not finding.is_brief:
         return name
     if finding.harm == "outage":

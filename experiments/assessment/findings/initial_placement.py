@@ -13,7 +13,7 @@ from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.incidents.examples import SIMILAR
 from sengu.experiments.outcomes.clauses import list_stores_by_master
 from sengu.experiments.outcomes.failure_modes import FailureMode
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.trial_summary import summarise
 
 
 def prefer_initial(finding: Finding, evaluator: FixEvaluator) -> Finding:
@@ -77,8 +77,8 @@ def _may_have_harm(mode: FailureMode, finding: Finding, evaluator: FixEvaluator)
 def _has_harm_of(initial: Finding, moved: Finding) -> bool:
     """Return whether the trials as designed have about as much harm, to the same users or data."""
     if moved.harm == "outage":
-        is_total = fault_row(moved.outcome).affects_all_users
-        has_same_extent = fault_row(initial.outcome).affects_all_users or not is_total
+        is_total = summarise(moved.outcome).can_affect_all_users
+        has_same_extent = summarise(initial.outcome).can_affect_all_users or not is_total
     else:
         has_same_extent = initial.stores >= moved.stores
     if not (initial.reason and has_same_extent):

@@ -11,15 +11,10 @@ from sengu.experiments.assessment.findings.finding import BRIEF_OUTAGE, Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.harm_rules import weaknesses_of
 from sengu.experiments.outcomes.clauses import hosts_of_masters
+from sengu.experiments.outcomes.durations import LONG, PERSON, SOME_TIME, OutageDuration
 from sengu.experiments.outcomes.failure_modes import STOP_ALL, FailureMode
 from sengu.experiments.outcomes.fault import lose_host
-from sengu.experiments.outcomes.fault_row import (
-    LONG,
-    PERSON,
-    SOME_TIME,
-    OutageDuration,
-    fault_row,
-)
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import (
     INITIAL,
     Placement,
@@ -27,7 +22,7 @@ from sengu.experiments.outcomes.placements import (
     reached_placements,
 )
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
@@ -138,7 +133,7 @@ def _survey_temporary(
 
 def _list_fatal(outcomes: Mapping[FailureMode, FaultOutcome]) -> list[FailureMode]:
     """Return the faults whose harm lasts until the repair, or until an operator acts."""
-    return [mode for mode, outcome in outcomes.items() if fault_row(outcome).is_lasting]
+    return [mode for mode, outcome in outcomes.items() if summarise(outcome).is_lasting]
 
 
 def list_weaknesses(
@@ -207,7 +202,7 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
         return "an operator must rejoin a replaced master" if is_manual else ""
 
     if finding.harm == "split brain":
-        is_minor = fault_row(outcome).two_masters < LONG and outcome.writes_lost < MANY_WRITES
+        is_minor = summarise(outcome).worst_split_brain < LONG and outcome.writes_lost < MANY_WRITES
         return "an old master must be reached before it is demoted" if is_minor else ""
 
     if finding.harm == "lost writes":
@@ -223,7 +218,7 @@ def explain_inherent(finding: Finding, design: DesignSpec, *, is_frequent: bool)
 def _explain_inherent_outage(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
     """Return why an outage is no flaw; "" if it is one."""
     tolerated = LONG if is_frequent else TWO_DETECTIONS
-    is_brief = fault_row(finding.outcome).worst < tolerated
+    is_brief = summarise(finding.outcome).worst_outage < tolerated
     causes = [finding.reason, *(factor.cause for factor in finding.reason.factors)]
 
     if is_brief and all("failover" in cause.kinds for cause in causes):
@@ -240,7 +235,7 @@ def _explain_inherent_outage(finding: Finding, design: DesignSpec, *, is_frequen
 def _explain_limit(finding: Finding, design: DesignSpec, *, is_frequent: bool) -> str:
     """Return the limit of all sound designs that explains an outage of any length, if any."""
     fault = finding.fault
-    longest = fault_row(finding.outcome).worst
+    longest = summarise(finding.outcome).worst_outage
 
     if fault.kind == STOP_ALL:
         if longest.ends == PERSON and finding.reason:
@@ -285,10 +280,12 @@ class Severity(NamedTuple):
 
 def measure_severity(finding: Finding) -> Severity:
     """Return a sort key that ignores the rate: lost data, then an outage, then any split brain."""
-    row = fault_row(finding.outcome)
+    row = summarise(finding.outcome)
     is_lasting = finding.is_lasting
-    is_lossy = finding.harm in ("split brain", "lost writes") and row.writes_lost >= MANY_WRITES
-    is_total_outage = finding.harm == "outage" and row.affects_all_users
+    is_lossy = (
+        finding.harm in ("split brain", "lost writes") and row.most_writes_lost >= MANY_WRITES
+    )
+    is_total_outage = finding.harm == "outage" and row.can_affect_all_users
 
     return Severity(
         affects_known_hosts=not finding.assumed,

@@ -9,8 +9,8 @@ from sengu.experiments.assessment.findings.weaknesses import Severity, measure_s
 from sengu.experiments.assessment.incidents.examples import Example
 from sengu.experiments.assessment.incidents.harm_groups import HarmGroup
 from sengu.experiments.outcomes.failure_modes import resolve_faults
-from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -48,8 +48,8 @@ def find_worst_loss(
     worst = max(losses, key=_rank)
     outcome = worst.finding.outcome
 
-    row = fault_row(outcome)
-    if row.affects_all_users and not row.down.is_brief:
+    row = summarise(outcome)
+    if row.can_affect_all_users and not row.median_outage.is_brief:
         for loss in losses:
             if loss.finding.outcome is outcome and loss.finding.harm == "outage":
                 return loss

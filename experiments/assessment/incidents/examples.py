@@ -13,6 +13,7 @@ from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual.incident_rows import IncidentRow
 from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.outcomes.consequences import LONG_S
+from sengu.experiments.outcomes.durations import PERSON
 from sengu.experiments.outcomes.failure_modes import (
     BEGINS_NS,
     REPAIRED_NS,
@@ -22,9 +23,9 @@ from sengu.experiments.outcomes.failure_modes import (
     resolve_faults,
 )
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import PERSON, fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL, Placement, locate_masters
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.spec.profile import FaultSpec
@@ -197,7 +198,7 @@ def _shows_harm(outcome: FaultOutcome, group: HarmGroup, row: IncidentRow) -> bo
 
     # A trial holds few writes, and usually has no operator, so it cannot measure these in full.
     loses_all_data = harm == "lost writes" and bool(outcome.erased)
-    needs_operator = fault_row(outcome).duration_of(harm).ends == PERSON
+    needs_operator = summarise(outcome).duration_of(harm).ends == PERSON
     return loses_all_data or needs_operator or amount >= least_amount
 
 
@@ -211,7 +212,7 @@ def is_lost_after_trial(outcome: FaultOutcome, group: HarmGroup) -> bool:
         return False
 
     typical_loss = group.measure(group.find_typical(group.rows))
-    is_lasting = fault_row(outcome).two_masters.ends == PERSON
+    is_lasting = summarise(outcome).worst_split_brain.ends == PERSON
     return is_lasting and outcome.writes_lost < typical_loss / SIMILAR
 
 
@@ -263,10 +264,10 @@ def _simplify(
 
 def _has_similar_harm(trial: FaultOutcome, original: FaultOutcome, harm: HarmKind) -> bool:
     """Return whether a brief harm is within a factor of two, or a lasting one ends the same way."""
-    duration = fault_row(original).duration_of(harm)
+    duration = summarise(original).duration_of(harm)
     if duration.is_brief:
         return 0.5 < trial.amount_of(harm) / original.amount_of(harm) < 2
-    return fault_row(trial).duration_of(harm).ends == duration.ends
+    return summarise(trial).duration_of(harm).ends == duration.ends
 
 
 def _list_attempts(

@@ -27,8 +27,8 @@ from sengu.experiments.outcomes.failure_modes import (
     build_failure_mode,
     build_overlap,
 )
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.sim.clock import to_seconds
 

@@ -10,11 +10,11 @@ from sengu.experiments.assessment.findings.finding import SHOWN, Finding
 from sengu.experiments.outcomes.clauses import list_stores_by_master
 from sengu.experiments.outcomes.comparison import WIDE, is_worse
 from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import FATAL, Harm
 from sengu.experiments.outcomes.placed_results import PlacedResults
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise_placements
 from sengu.experiments.results.wording import MAX_STORES
 lazy from sengu.experiments.assessment.verdict.survival import Survival

@@ -12,10 +12,10 @@ from sengu.experiments.assessment.table.rows import Case, Row, TriedFaults, matc
 from sengu.experiments.assessment.verdict.evidence import extend_trials, extend_varying
 from sengu.experiments.outcomes.failure_modes import FailureMode, build_failure_mode
 from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import Harm
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise_placements
 from sengu.sim.clock import from_seconds
 lazy from sengu.experiments.assessment.verdict.survival import Survival

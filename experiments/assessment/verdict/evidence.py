@@ -19,6 +19,7 @@ from sengu.experiments.assessment.findings.weaknesses import (
 from sengu.experiments.assessment.verdict.failovers import choose_failover_seeds, list_failovers
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault, lose_host
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import FATAL, MANY_TRIALS, NEW_SHARE, Harm
 from sengu.experiments.outcomes.placements import (
     INITIAL,
@@ -26,7 +27,6 @@ from sengu.experiments.outcomes.placements import (
     join_placements,
     reached_placements,
 )
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 
 _MAX_GROWTH: Final = 13

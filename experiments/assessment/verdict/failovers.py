@@ -4,17 +4,11 @@ from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 from sengu.experiments.outcomes.clauses import explain_slow_failover, hosts_of_masters
+from sengu.experiments.outcomes.durations import LONG, SLOW, SOME_TIME, OutageDuration
 from sengu.experiments.outcomes.fault import Fault, lose_host
-from sengu.experiments.outcomes.fault_result import Harm
-from sengu.experiments.outcomes.fault_row import (
-    SLOW,
-    SOME_TIME,
-    FaultRow,
-    OutageDuration,
-    failover_row,
-)
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.wording import MAX_STORES
 from sengu.experiments.simulation.trials.slow_failovers import (
@@ -42,14 +36,17 @@ class Failover(NamedTuple):
         return self.outcome.mode.fault
 
     @property
-    def row(self) -> FaultRow:
+    def result(self) -> FaultResult:
         """Its harms, with only the outage before the repair."""
-        return failover_row(self.outcome)
+        return TrialSummary(self.outcome.before_repair)
 
     @property
     def typical(self) -> OutageDuration:
-        """The median outage."""
-        return self.row.down
+        """The median outage. Unless it is slow, it keeps its seconds: 91 s reads as 1.5 min."""
+        result = self.result
+        if result.worst_outage.is_brief and LONG < result.median_outage < SLOW:
+            return OutageDuration(SOME_TIME, round(self.outcome.before_repair.down_median_s))
+        return result.median_outage
 
     @property
     def promotes_replica(self) -> bool:
@@ -71,12 +68,12 @@ class Failover(NamedTuple):
     @property
     def is_slow(self) -> bool:
         """Whether the median is slow, or there is a `slow_case`."""
-        return self.row.is_slow or self.slow_case is not None
+        return self.result.is_slow or self.slow_case is not None
 
     @property
     def cause(self) -> str:
         """The cause of the median outage if that is slow, or else of the median slow trial."""
-        if self.row.is_slow or not self.slow_trials:
+        if self.result.is_slow or not self.slow_trials:
             return explain_slow_failover(self.outcome.before_repair)
 
         slow = TrialSummary(self.outcome).select(Harm.SLOW)

@@ -11,13 +11,12 @@ from sengu.experiments.assessment.findings.weaknesses import Tables, measure_sev
 from sengu.experiments.assessment.verdict.failovers import Failover, list_failovers
 from sengu.experiments.outcomes.consequences import LASTING_RETURNS
 from sengu.experiments.outcomes.fault import Fault
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import Harm
-from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.outcomes.trial_summary import TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -250,7 +249,7 @@ def _select_fatal(design: DesignSpec, losses: Sequence[Failover]) -> tuple[Fatal
 
     by_target: dict[str, FatalFault] = {}
     for loss in sorted(losses, key=rank):
-        if fault_row(loss.outcome).is_lasting:
+        if summarise(loss.outcome).is_lasting:
             by_target.setdefault(loss.fault.target, FatalFault(loss.outcome, loss.placement))
 
     targets = dict.fromkeys([*design.hosts, *design.sites])

@@ -16,6 +16,7 @@ from sengu.experiments.outcomes.failure_modes import (
 )
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import UNTIL_MOVED
+from sengu.experiments.outcomes.result_words import name_affected_users, write_duration
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.phrases import join_words, lowercase_first
 from sengu.experiments.results.formatting import format_seconds
@@ -99,14 +100,14 @@ def describe_wait(failover: Failover) -> str:
     if failover.placement.moves:
         target += f" ({failover.placement.condition.strip()})"
 
-    wait = failover.typical.text or "0 s"
+    wait = write_duration(failover.typical) or "0 s"
     if failover.promotes_replica:
         clause = f"a failover from {target} takes {wait}"
     else:
-        clause = f"{failover.row.affected_users} wait {wait} without {target}"
+        clause = f"{name_affected_users(failover.result)} wait {wait} without {target}"
 
     remarks = []
-    if not failover.row.is_slow:
+    if not failover.result.is_slow:
         count = f"{failover.slow_trials} of {len(failover.outcome.trials)} trials"
         remarks.append(f"over {format_seconds(SLOW_S)} in {count}")
     if failover.cause:

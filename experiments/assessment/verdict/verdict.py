@@ -22,9 +22,9 @@ from sengu.experiments.config_files.blocking_errors import (
     format_condition,
 )
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import join_first, join_words, lowercase_first
 from sengu.models.assembly.design.design import DesignSpec
 lazy from sengu.experiments.config_files.assembly.deployment import Deployment

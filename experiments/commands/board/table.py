@@ -28,10 +28,16 @@ from sengu.experiments.outcomes.failure_modes import (
     possible_faults,
 )
 from sengu.experiments.outcomes.fault import lose_host
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome, sort_worst_first
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome, sort_worst_first, survey_with
-from sengu.experiments.outcomes.trial_summary import TrialSummary
+from sengu.experiments.outcomes.result_words import (
+    name_worst_share,
+    write_downtime,
+    write_duration,
+    write_stores_suffix,
+)
+from sengu.experiments.outcomes.survey import survey_with
+from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise
 from sengu.experiments.results.formatting import Formatter, format_seconds, short_number
 from sengu.experiments.simulation.maps import MapInOrder
 from sengu.experiments.spec.profile import ProfileSpec
@@ -231,30 +237,33 @@ class FaultTable:
 
 def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
     """Yield each impact of a fault as (CSS classes, text)."""
-    row = fault_row(outcome)
-    trials = TrialSummary(outcome)
+    row = summarise(outcome)
 
-    is_blip = not row.affects_all_users and row.worst.is_brief and row.worst.seconds <= _BLIP_S
-    if row.worst.ends and not is_blip:
-        worst = row.worst
-        duration = row.downtime_cell
+    is_blip = (
+        not row.can_affect_all_users
+        and row.worst_outage.is_brief
+        and row.worst_outage.seconds <= _BLIP_S
+    )
+    if row.worst_outage.ends and not is_blip:
+        worst = row.worst_outage
+        duration = write_downtime(row)
         if worst.is_brief:
-            duration = _describe_spread(round(trials.wait_s), worst.seconds, format_seconds)
-        text = f"{row.share} down {duration}".strip()
+            duration = _describe_spread(round(row.wait_s), worst.seconds, format_seconds)
+        text = f"{name_worst_share(row)} down {duration}".strip()
         yield "down brief" if worst.is_brief and worst.seconds < _LONG_S else "down", text
 
-    split = row.two_masters
+    split = row.worst_split_brain
     if split.ends:
-        duration = split.text
+        duration = write_duration(split)
         if split.is_brief:
-            duration = _describe_spread(round(trials.split_brain_s), split.seconds, format_seconds)
-        text = f"2 masters{row.stores_suffix} {duration}"
+            duration = _describe_spread(round(row.split_brain_s), split.seconds, format_seconds)
+        text = f"2 masters{write_stores_suffix(outcome)} {duration}"
         yield "split-brain brief" if split.is_brief else "split-brain", text
 
-    if row.writes_lost:
-        lost = _describe_spread(round(trials.writes_lost), row.writes_lost, short_number)
+    if row.most_writes_lost:
+        lost = _describe_spread(round(row.writes_lost), row.most_writes_lost, short_number)
         yield "lost-writes", f"{lost} lost"
-    if row.unprotected:
+    if row.is_unprotected:
         yield "at-risk", "no redundancy"
 
 

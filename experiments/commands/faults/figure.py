@@ -22,16 +22,18 @@ from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.text_size import wrap_text
 from sengu.experiments.outcomes.consequences import LONG_S
-from sengu.experiments.outcomes.fault_row import (
-    NO_TIME,
-    PERSON,
-    REPAIR,
-    SOME_TIME,
-    FaultRow,
-    fault_row,
-)
+from sengu.experiments.outcomes.durations import NO_TIME, PERSON, REPAIR, SOME_TIME
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.fault_result import FaultResult
 from sengu.experiments.outcomes.outcomes import FaultCase
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.result_words import (
+    write_duration,
+    write_lost_writes,
+    write_share_suffix,
+    write_stores_suffix,
+    write_worst_outage,
+)
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import abbreviate, pluralise
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.text.outcomes.headline import headline
@@ -108,23 +110,23 @@ def _set_up_grid(ax: Axes, row_labels: Sequence[str]) -> None:
 
 def list_cells(outcome: FaultOutcome) -> tuple[TableCell, ...]:
     """Return the cells of a fault, in the order of `HEADS`."""
-    row = fault_row(outcome)
+    row = summarise(outcome)
     return (
         _downtime_cell(row),
-        _split_brain_cell(row),
-        _lost_writes_cell(row),
+        _split_brain_cell(row, outcome),
+        _lost_writes_cell(row, outcome),
         _recovery_cell(row),
     )
 
 
-def _downtime_cell(row: FaultRow) -> TableCell:
+def _downtime_cell(row: FaultResult) -> TableCell:
     """Return the downtime of the worst trial; "up to" marks that the median trial differs."""
-    worst = row.worst
+    worst = row.worst_outage
     if worst.ends == NO_TIME:
         return EMPTY_CELL
 
-    text = worst.text + row.share_suffix
-    if worst.ends == SOME_TIME and row.down.text != worst.text:
+    text = write_worst_outage(row) + write_share_suffix(row)
+    if worst.ends == SOME_TIME and write_duration(row.median_outage) != write_duration(worst):
         text = f"up to {text}"
 
     if worst.ends == PERSON:
@@ -133,25 +135,27 @@ def _downtime_cell(row: FaultRow) -> TableCell:
     return TableCell(text, DEGRADED if is_long else AT_RISK)
 
 
-def _split_brain_cell(row: FaultRow) -> TableCell:
-    if row.two_masters.ends == NO_TIME:
+def _split_brain_cell(row: FaultResult, outcome: FaultOutcome) -> TableCell:
+    if row.worst_split_brain.ends == NO_TIME:
         return EMPTY_CELL
-    return TableCell(row.two_masters.text + row.stores_suffix, SPLIT_BRAIN)
+    return TableCell(
+        write_duration(row.worst_split_brain) + write_stores_suffix(outcome), SPLIT_BRAIN
+    )
 
 
-def _lost_writes_cell(row: FaultRow) -> TableCell:
-    if not row.lost_writes_cell:
+def _lost_writes_cell(row: FaultResult, outcome: FaultOutcome) -> TableCell:
+    if not row.most_writes_lost:
         return EMPTY_CELL
-    colour = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
-    return TableCell(row.lost_writes_cell, colour)
+    colour = LOST_WRITES if row.most_writes_lost >= MANY_WRITES else AT_RISK
+    return TableCell(write_lost_writes(outcome), colour)
 
 
-def _recovery_cell(row: FaultRow) -> TableCell:
-    if row.returns == "by a person":
+def _recovery_cell(row: FaultResult) -> TableCell:
+    if row.recovery == "by a person":
         return TableCell("an operator must act", DOWN)
-    if row.unprotected:
+    if row.is_unprotected:
         return UNPROTECTED_CELL
-    if row.returns == "never gone":
+    if row.recovery == "never gone":
         return EMPTY_CELL
     return TableCell("recovered", WHITE)
 
@@ -189,7 +193,8 @@ def _group_equal(cases: Sequence[FaultCase]) -> list[list[FaultCase]]:
 
 def _name_kind(outcome: FaultOutcome) -> str:
     """Return a fault's name without its last target: ``kill``, ``down a01, then kill``."""
-    return outcome.fault.removesuffix(f" {outcome.mode.faults[-1].target}")
+    *earlier, last = outcome.mode.faults
+    return ", then ".join([*(fault.name for fault in earlier), last.kind])
 
 
 def _label(group: Sequence[FaultCase]) -> str:

@@ -13,8 +13,8 @@ from sengu.experiments.estimate.analysis.first_year import (
 from sengu.experiments.estimate.analysis.model_limits import describe_wide_risk
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.rates import FaultRates
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.phrases import capitalise_first, join_words, pluralise
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import (

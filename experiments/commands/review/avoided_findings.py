@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.counterparts import match_faults
 from sengu.experiments.assessment.findings.finding import Finding
-from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import QUOTED
 lazy from sengu.experiments.commands.review.review import Review
 
@@ -68,6 +68,6 @@ def _avoids(
 
     max_lost = finding.outcome.writes_lost / 10
     return all(
-        fault_row(outcome).two_masters.is_brief and outcome.writes_lost <= max_lost
+        summarise(outcome).worst_split_brain.is_brief and outcome.writes_lost <= max_lost
         for outcome in outcomes
     )

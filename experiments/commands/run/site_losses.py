@@ -7,8 +7,8 @@ from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.estimate.analysis.promise import error_budget_s
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.outcomes.fault_row import fault_row
 from sengu.experiments.outcomes.survey import survey_faults
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.results.formatting import format_elapsed
 lazy from sengu.experiments.study.execution import Execution
 lazy from sengu.experiments.study.plan import Study
@@ -35,7 +35,7 @@ def describe_site_losses(
         )
 
         for outcome in outcomes:
-            if not fault_row(outcome).is_lasting:
+            if not summarise(outcome).is_lasting:
                 continue
             if finding := build_finding(outcome, design):
                 names_by_loss[f"{finding.when}, {finding.effect}"].append(name)

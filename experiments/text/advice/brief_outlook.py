@@ -17,6 +17,7 @@ from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.outcomes.clauses import build_clause, build_label, label_faults
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.result_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
 from sengu.experiments.results.wording import cause_label
@@ -30,7 +31,6 @@ from sengu.experiments.text.advice.before_after import (
 )
 from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.experiments.text.advice.remaining import describe_missing_failover
-from sengu.experiments.text.outcomes.cell_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.text.outcomes.frequency import describe_time_share
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names

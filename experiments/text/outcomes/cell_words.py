@@ -18,13 +18,13 @@ from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.outcomes.gravity import GRAVEST_FIRST
 from sengu.experiments.outcomes.placed_results import PlacedResults
 from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.result_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import name_share
 from sengu.models.assembly.design.design import DesignSpec
 
-UNTIL_AN_OPERATOR_ACTS: Final = "until an operator acts"
 _AFTER_REPAIR: Final = "after the repair"
 
 _MIN_TRIALS_FOR_PERCENT: Final = 20

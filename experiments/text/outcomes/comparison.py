@@ -3,8 +3,9 @@
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.result_words import name_worst_share
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import QUOTED, join_words
 lazy from sengu.experiments.text.outcomes.outcome_table import OutcomeTable
 
@@ -35,9 +36,9 @@ def warn_of_threshold(table: OutcomeTable) -> Iterator[str]:
         counted = []
         not_counted = []
         for name, outcome in outcomes.items():
-            summary = fault_row(outcome)
+            summary = summarise(outcome)
             if summary.is_lasting:
-                counted.append(f"{summary.share} with {name}")
+                counted.append(f"{name_worst_share(summary)} with {name}")
             else:
                 not_counted.append(name)
 

@@ -21,11 +21,15 @@ from sengu.experiments.assessment.verdict.outcome_wording import (
 from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.outcomes.clauses import affects_only, build_label, label_faults
 from sengu.experiments.outcomes.comparison import HARMS, Quantity
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.outcomes import FaultCase, Outcomes
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
-from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise_placements
+from sengu.experiments.outcomes.result_words import (
+    write_duration,
+    write_share_suffix,
+    write_worst_outage,
+)
+from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise, summarise_placements
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.results.margins import NOTABLE_S, NOTABLE_WRITES, judge_trials
@@ -92,44 +96,42 @@ def describe_outcome(outcome: FaultOutcome, judged: Collection[Quantity] = ()) -
     The ``judged`` quantities differ from another design's, and are stated however small they are.
     """
     trials = TrialSummary(outcome)
-    row = fault_row(outcome)
 
     clauses = [describe_trials(trials, shows_wait=Quantity.WAIT in judged)]
     if extremes := list(_list_extremes(trials, judged)):
         clauses.append(f"at worst {join_words(extremes)}")
-    if row.returns == "by a person":
+    if trials.recovery == "by a person":
         clauses.append("needs an operator")
-    if row.unprotected:
+    if trials.is_unprotected:
         clauses.append("unprotected")
     return "; ".join(clauses)
 
 
 def _list_extremes(trials: TrialSummary, judged: Collection[Quantity]) -> Iterator[str]:
     """Yield each harm whose worst trial was judged, or is notably worse than the usual one."""
-    row = fault_row(trials.outcome)
-    is_longer = judge_trials(trials.wait_s, row.worst.seconds, NOTABLE_S) == "worse"
+    is_longer = judge_trials(trials.wait_s, trials.worst_outage.seconds, NOTABLE_S) == "worse"
     is_stated = trials.has_wait or Quantity.WAIT in judged
     is_judged = Quantity.WORST_OUTAGE in judged
-    if row.worst.is_brief:
-        if row.worst.text and (is_longer or (is_judged and not is_stated)):
-            yield row.worst.text
+    if trials.worst_outage.is_brief:
+        if write_worst_outage(trials) and (is_longer or (is_judged and not is_stated)):
+            yield write_worst_outage(trials)
     elif is_judged and HARMS.keys().isdisjoint(judged):
-        yield f"down {row.worst.text}{row.share_suffix}"
+        yield f"down {write_worst_outage(trials)}{write_share_suffix(trials)}"
 
-    split = row.two_masters
+    split = trials.worst_split_brain
     is_judged = Quantity.WORST_SPLIT_BRAIN in judged and Quantity.TWO_MASTERS not in judged
     if split.is_brief:
         is_longer = judge_trials(trials.split_brain_s, split.seconds, NOTABLE_S) == "worse"
-        if split.text and (is_longer or (is_judged and trials.is_usually_fatal)):
-            yield f"two masters for {split.text}"
+        if write_duration(split) and (is_longer or (is_judged and trials.is_usually_fatal)):
+            yield f"two masters for {write_duration(split)}"
     elif is_judged:
-        yield f"two masters {split.text}"
+        yield f"two masters {write_duration(split)}"
 
     stated_writes = trials.writes_lost if trials.loses_writes else 0.0
-    loses_more = judge_trials(stated_writes, row.writes_lost, NOTABLE_WRITES) == "worse"
+    loses_more = judge_trials(stated_writes, trials.most_writes_lost, NOTABLE_WRITES) == "worse"
     is_judged = Quantity.WORST_LOST_WRITES in judged
     if (loses_more and not trials.outcome.erased) or (is_judged and trials.outcome.erased):
-        yield f"{short_number(row.writes_lost)} writes lost"
+        yield f"{short_number(trials.most_writes_lost)} writes lost"
 
 
 def list_lines(cases: Iterable[FaultCase], design: DesignSpec) -> list[FaultLine]:
@@ -172,7 +174,7 @@ def format_cases(
         rows += [[line.label, line.text] for line in list_lines(assumed, design)]
 
     yield compact_table([heading, ""], *rows, text_columns=None)
-    if any(fault_row(case.outcome).unprotected for case in cases):
+    if any(summarise(case.outcome).is_unprotected for case in cases):
         yield UNPROTECTED
 
 

@@ -2,8 +2,11 @@
 
 from collections.abc import Sequence
 
-from sengu.experiments.outcomes.fault_row import NO_TIME, FaultRow, fault_row
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.durations import NO_TIME
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.fault_result import FaultResult
+from sengu.experiments.outcomes.result_words import UNTIL_AN_OPERATOR_ACTS, write_duration
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import pluralise
 
 
@@ -12,7 +15,7 @@ def headline(outcomes: Sequence[FaultOutcome], design: str) -> str:
     if not outcomes:
         return f"{design}: no single fault does harm"
 
-    rows = [fault_row(outcome) for outcome in outcomes]
+    rows = [summarise(outcome) for outcome in outcomes]
     are_pairs = len(outcomes[0].parts) > 1
     if are_pairs:
         return f"{design}: {_describe_pairs(rows)}"
@@ -29,17 +32,21 @@ def headline(outcomes: Sequence[FaultOutcome], design: str) -> str:
     return f"{design}: {', '.join(clauses)}"
 
 
-def _count_lasting(rows: Sequence[FaultRow]) -> dict[str, int]:
+def _count_lasting(rows: Sequence[FaultResult]) -> dict[str, int]:
     """Count the faults with a lasting harm by how it ends, in words; the worse ending is first."""
-    recoveries = [row.returns for row in rows]
-    counts = {
-        "until an operator acts": recoveries.count("by a person"),
-        "until repaired": recoveries.count("after repair"),
-    }
+    lasting = [row for row in rows if row.is_lasting]
+    manual = sum(map(_ends_with_operator, lasting))
+    counts = {UNTIL_AN_OPERATOR_ACTS: manual, "until repaired": len(lasting) - manual}
     return {ending: count for ending, count in counts.items() if count}
 
 
-def _describe_pairs(rows: Sequence[FaultRow]) -> str:
+def _ends_with_operator(row: FaultResult) -> bool:
+    """Return whether an operator ends a lasting harm, or no harm waits for the repair."""
+    is_worked_around = bool(row.yields_to_operator) and row.worst_split_brain.is_brief
+    return row.recovery == "by a person" or is_worked_around
+
+
+def _describe_pairs(rows: Sequence[FaultResult]) -> str:
     """Return the headline of a table of pairs of faults."""
     verb = "does" if len(rows) == 1 else "do"
     text = f"{pluralise(len(rows), 'pair')} of faults {verb} more harm than each alone"
@@ -50,15 +57,15 @@ def _describe_pairs(rows: Sequence[FaultRow]) -> str:
     return text
 
 
-def _describe_recovery(rows: Sequence[FaultRow]) -> str:
+def _describe_recovery(rows: Sequence[FaultResult]) -> str:
     """Return the headline of a design that always recovers by itself."""
     longest = max(row.longest_harm for row in rows)
     if longest.ends == NO_TIME:
         text = "keeps serving users after every single fault"
     else:
-        text = f"recovers from every single fault by itself, within {longest.text}"
+        text = f"recovers from every single fault by itself, within {write_duration(longest)}"
 
-    unprotected = sum(row.unprotected for row in rows)
+    unprotected = sum(row.is_unprotected for row in rows)
     if unprotected:
         text += f"; {unprotected} leave it unprotected"
     return text

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from sengu.models.base import local_shell
 from sengu.models.script.code import available_files, format_script_args
 lazy from sengu.experiments.assessment.findings.finding import Finding
+lazy from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 lazy from sengu.experiments.outcomes.outcomes import FaultCase
-lazy from sengu.experiments.outcomes.survey import FaultOutcome
 lazy from sengu.models.assembly.design.design import DesignSpec
 
 

@@ -35,8 +35,8 @@ from sengu.experiments.figures.style import figure_style
 from sengu.experiments.figures.tornado import plot_tornado
 from sengu.experiments.migration.document import parse_point_name
 from sengu.experiments.outcomes.consequences import Consequences
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.outcomes import FaultCase
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
 from sengu.experiments.results.schema import INCIDENTS, RUNS
 from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interval

@@ -10,7 +10,7 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.differences.changes import find_changes
 from sengu.experiments.display.rendering import render_text
 from sengu.experiments.outcomes.consequences import RETURNS, Consequences
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.text.outcomes.fault_table import describe_outcome, format_all
 from sengu.experiments.text.outcomes.headline import headline
 from tests.support.single_faults import make_outcome

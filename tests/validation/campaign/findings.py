@@ -16,8 +16,7 @@ from sengu.experiments.estimate.annual.distribution import DrawnYears
 from sengu.experiments.estimate.annual.harm import MEASURED, WEIGHTS_S
 from sengu.experiments.estimate.annual_study import estimate_year
 from sengu.experiments.outcomes.fault_result import FATAL
-from sengu.experiments.outcomes.fault_row import fault_row
-from sengu.experiments.outcomes.trial_summary import TrialSummary
+from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise
 from sengu.experiments.results.margins import NEGLIGIBLE, NOTEWORTHY
 from sengu.experiments.results.wording import cause_label
 from sengu.experiments.text.outcomes.replay_commands import finding_command
@@ -33,7 +32,7 @@ from tests.validation.campaign.paired import choose_alternative
 lazy from sengu.experiments.assessment.analysis import Analysis
 lazy from sengu.experiments.assessment.findings.finding import Finding
 lazy from sengu.experiments.estimate.annual.estimate import YearlyTotal
-lazy from sengu.experiments.outcomes.survey import FaultOutcome
+lazy from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 lazy from sengu.experiments.simulation.trials.causes import HarmKind
 
 _MAJOR: Final = 0.4
@@ -108,7 +107,7 @@ def _is_usual(outcome: FaultOutcome) -> bool:
 
 def _is_fatal_loss(outcome: FaultOutcome) -> bool:
     is_loss = len(outcome.mode.faults) == 1 and outcome.mode.fault.is_loss
-    return is_loss and not fault_row(outcome).longest_harm.is_brief
+    return is_loss and not summarise(outcome).longest_harm.is_brief
 
 
 def check_causes(finding: Finding, design: sengu.Design) -> None:

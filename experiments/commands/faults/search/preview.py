@@ -15,7 +15,7 @@ from sengu.experiments.commands.faults.search.story import StoryEvent, build_sto
 from sengu.experiments.outcomes.consequences import simulate_consequences
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.models.assembly.design.design import DesignSpec

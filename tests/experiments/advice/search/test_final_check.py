@@ -15,8 +15,8 @@ from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import find_regression
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, STOP_ALL, possible_faults
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.models.base.system import ProposedChange
 from tests.support.made_up_trials import DOWN, QUICK, SPLIT, TWO, outage, outcomes_of
 from tests.support.single_faults import HOST_CRASHES, year_with

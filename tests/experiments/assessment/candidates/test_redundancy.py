@@ -7,7 +7,7 @@ import pytest
 from sengu.experiments.assessment.candidates import redundancy
 from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault, lose_host, lose_site
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from sengu.models.base.system import ProposedChange
 from tests.support.single_faults import make_trial

@@ -18,11 +18,11 @@ from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.figures.panel_unit import PanelUnit
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import FaultResult
 from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.placed_results import place_results
 from sengu.experiments.outcomes.placements import INITIAL, Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.scorecard.fault_names import name_incident

@@ -9,8 +9,8 @@ from sengu.experiments.assessment.findings.weaknesses import explain_inherent
 from sengu.experiments.assessment.verdict.verdict import design_verdict
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
 from sengu.experiments.outcomes.fault import Fault, lose_host, lose_site
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.simulation.trials.unserved import UnservedUsers
 from sengu.models.base.stores.cause import Cause
 from tests.support.single_faults import make_trial, modes_of

@@ -22,7 +22,8 @@ from sengu.experiments.outcomes.failure_modes import (
     possible_faults,
     possible_pairs,
 )
-from sengu.experiments.outcomes.survey import FaultOutcome, survey_faults
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.simulation.trials.trial import list_targets
 from sengu.experiments.spec.catalogue import load_design
 from tests.support.single_faults import make_outcome as outcome_with

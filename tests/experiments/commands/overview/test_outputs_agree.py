@@ -18,7 +18,7 @@ from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.commands.board.state import BoardState
 from sengu.experiments.commands.review import appendix
 from sengu.experiments.estimate.annual_study import estimate_year
-from sengu.experiments.outcomes.fault_row import fault_row
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.text.advice.brief_findings import name_findings
 from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
 from sengu.experiments.text.outcomes.fault_table import list_lines, select_harmful
@@ -199,7 +199,7 @@ def check_faults(outputs: Outputs) -> None:
     fatal = {
         case.name
         for case in harmful
-        if case.outcome.mode.fault.sort != "process" and fault_row(case.outcome).is_lasting
+        if case.outcome.mode.fault.sort != "process" and summarise(case.outcome).is_lasting
     }
     on_board = {row["fault"]: row["cells"][0]["harms"] for row in outputs.board["faults"]["rows"]}
     for name in fatal:

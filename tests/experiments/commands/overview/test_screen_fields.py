@@ -26,7 +26,7 @@ from sengu.experiments.display.rendering import Verbatim, render_text
 from sengu.experiments.estimate.annual.amounts import write_downtime
 from sengu.experiments.outcomes.clauses import describe_any
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.survey import FaultOutcome
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.results.metrics import SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.spec.fault_names import is_named_by_user
 from sengu.experiments.spec.shipped import shipped

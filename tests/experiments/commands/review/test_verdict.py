@@ -24,7 +24,7 @@ from sengu.experiments.estimate.annual.sources import IncidentSource
 from sengu.experiments.estimate.conclusion.judging import conclude
 from sengu.experiments.estimate.failover_outages import FailoverOutages
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import NO_HARM
+from sengu.experiments.outcomes.fault_result import FaultResult
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.summary import DesignSummary
 from tests.support.given_sweeps import scorecard_of
@@ -194,7 +194,7 @@ def test_a_rival_must_avoid_the_same_fault_and_after_a_failover_too(
     monkeypatch.setattr(
         avoided_findings, "match_faults", lambda _: [MatchedFault((row,), (loss, none))]
     )
-    monkeypatch.setattr(avoided_findings, "fault_row", lambda outcome: NO_HARM)
+    monkeypatch.setattr(avoided_findings, "summarise", lambda outcome: FaultResult())
     # The harm counts even if the page has no room for its finding.
     review = SimpleNamespace(subject="own", findings=[], designs=designs)
     assert [each.rivals for each in avoided_findings.list_avoided_findings(review)] == rivals
