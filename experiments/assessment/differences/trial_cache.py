@@ -13,7 +13,7 @@ from itertools import chain
 from typing import Self
 
 from sengu.experiments.assessment.differences.design_source import DesignSource
-from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Variants
+from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings, Variants
 from sengu.experiments.assessment.differences.workers import Workers
 from sengu.experiments.outcomes.failure_modes import (
     OPERATIONS,
@@ -22,6 +22,8 @@ from sengu.experiments.outcomes.failure_modes import (
 )
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.operator_trials import OperatorTrial, attend_outcomes
+from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.survey import survey_with
 from sengu.experiments.spec.parts import SHARED, DesignParts
 from sengu.models.assembly.design.design import DesignSpec
@@ -42,6 +44,7 @@ class TrialCache:
         self._adapted: dict[tuple[Scenario, FailureMode], FailureMode | None] = {}
         self._outcomes = {(BASELINE, outcome.mode, seeds): outcome for outcome in table}
         self._prefetched: dict[tuple[Scenario, tuple[FailureMode, ...], range], FaultOutcome] = {}
+        self._attended: dict[Scenario, dict[OperatorTrial, bool]] = {}
 
     def fork(self) -> Self:
         """Return a copy whose further trials this cache does not see.
@@ -53,6 +56,7 @@ class TrialCache:
         forked._adapted = dict(self._adapted)
         forked._outcomes = dict(self._outcomes)
         forked._prefetched = dict(self._prefetched)
+        forked._attended = {key: dict(known) for key, known in self._attended.items()}
         return forked
 
     def _adapt(self, scenario: Scenario, mode: FailureMode) -> FailureMode | None:
@@ -125,6 +129,27 @@ class TrialCache:
     ) -> FaultOutcome | None:
         """Simulate one fault; return None if the scenario cannot have it."""
         return self.replay(scenario, [mode], seeds).get(mode)
+
+    def attend(self, cases: Sequence[FaultCase], settings: Settings = ()) -> list[FaultOutcome]:
+        """Return the outcomes of some cases, each with whether an operator ends its outage."""
+        attended = [case.outcome for case in cases]
+        for placement in dict.fromkeys(case.placement for case in cases):
+            scenario = Scenario(settings, placement)
+            design = self.variants.build_any(scenario)
+            if design is None:
+                continue
+
+            indices = [index for index, case in enumerate(cases) if case.placement == placement]
+            outcomes = attend_outcomes(
+                self.variants.workers.map_over,
+                design,
+                self.variants.profile,
+                [attended[index] for index in indices],
+                known=self._attended.setdefault(scenario, {}),
+            )
+            for index, outcome in zip(indices, outcomes, strict=True):
+                attended[index] = outcome
+        return attended
 
     def prefetch(self, scenarios: Iterable[Scenario], mode: FailureMode, seeds: range) -> None:
         """Speculative execution: run in parallel what `replay_one` will probably be asked for.

@@ -24,6 +24,7 @@ from sengu.experiments.outcomes.failure_modes import (
 )
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.operator_trials import OPERATORS
 from sengu.experiments.outcomes.placements import INITIAL, Placement, locate_masters
 from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.simulation.trials.causes import HarmKind
@@ -38,9 +39,6 @@ MAX_ATTEMPTS: Final = 8
 
 SIMILAR: Final = 3.0
 """Heuristic: the factor by which a trial may miss the harm of its incident."""
-
-OPERATORS: Final = "evidence-2026"
-"""The profile whose operators act in an example. It is shipped, so anyone can replay the trial."""
 
 ATTENDED_NS: Final = from_seconds(3600)
 """Heuristic: the shortest fault in such an example, since a manual failover takes half an hour."""

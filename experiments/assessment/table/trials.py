@@ -3,32 +3,24 @@
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import Final
 
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
-from sengu.experiments.assessment.incidents.examples import OPERATORS
 from sengu.experiments.assessment.table.rows import Case, Row, TriedFaults, match_rows, reread_rows
 from sengu.experiments.assessment.verdict.evidence import extend_trials, extend_varying
-from sengu.experiments.outcomes.failure_modes import FailureMode, build_failure_mode
+from sengu.experiments.outcomes.failure_modes import FailureMode
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.outcomes.trial_summary import TrialSummary, summarise_placements
-from sengu.sim.clock import from_seconds
 lazy from sengu.experiments.assessment.verdict.survival import Survival
 
 type _Extension = Callable[
     [FixEvaluator, Scenario, list[FaultOutcome]], Mapping[FailureMode, FaultOutcome]
 ]
-
-_ATTENDED: Final = ("down", "cut", "partition", "hang", "isolate")
-"""The kinds of fault that last until a repair, and need no further options."""
-
-_ATTENDED_S: Final = 24 * 3600.0
-"""Heuristic: in a fault this long, operators have the time for any remedy, and an escalation."""
 
 
 class DesignTrials(TriedFaults):
@@ -72,17 +64,12 @@ class DesignTrials(TriedFaults):
     def yields_to_operator(self, summary: TrialSummary, placement: Placement) -> bool:
         """Return whether operators on call end the usual outage of a fault before a late repair."""
         needs_repair = summary.is_usual(Harm.DOWN) and Harm.DOWN not in summary.ended_by_operator
-        faults = summary.outcome.mode.faults
-        if not (needs_repair and self.evaluator.profile.people and faults[0].kind in _ATTENDED):
+        if not needs_repair:
             return False
 
-        long = build_failure_mode(self.design, faults, from_seconds(_ATTENDED_S))
-        attended = self.evaluator.trials.replay_one(
-            Scenario(self._settings, placement),
-            long._replace(operators=OPERATORS),
-            self.evaluator.seeds[:1],
-        )
-        return attended is not None and attended.trials[0].before_repair_s < 0.9 * _ATTENDED_S
+        case = FaultCase(summary.outcome, placement)
+        (attended,) = self.evaluator.trials.attend([case], self._settings)
+        return bool(attended.yields_to_operator)
 
     def extend(self, cases: Iterable[Case], *, many: bool) -> None:
         """Give some faults the usual trials, or many. Those of one placement share their worlds."""

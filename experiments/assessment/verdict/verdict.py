@@ -5,6 +5,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.changes import FEW_WRITES
 from sengu.experiments.assessment.differences.violations import list_violations
+from sengu.experiments.assessment.findings.attended_findings import attend_findings
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.finding_builder import describe_harm
 from sengu.experiments.assessment.findings.weaknesses import Tables, measure_severity
@@ -27,6 +28,7 @@ from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.outcomes.rates import FaultRates
 from sengu.experiments.phrases import join_first, join_words, lowercase_first
 from sengu.models.assembly.design.design import DesignSpec
+lazy from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 lazy from sengu.experiments.config_files.assembly.deployment import Deployment
 
 _HARMFUL_PAIRS: Final = "But overlapping faults cause much of its risk."
@@ -129,6 +131,14 @@ def design_verdict(
         survival=survival,
         objection=objection,
     )
+
+
+def attend_verdict(verdict: DesignVerdict, evaluator: FixEvaluator) -> DesignVerdict:
+    """Return a verdict whose worst flaw says whether an operator ends its outage."""
+    if verdict.worst_flaw is None:
+        return verdict
+    (flaw,) = attend_findings([verdict.worst_flaw], evaluator)
+    return verdict._replace(worst_flaw=flaw)
 
 
 def _collect_tables(outcomes: Sequence[FaultOutcome], weaknesses: Sequence[Finding]) -> Tables:

@@ -121,16 +121,17 @@ def _advise(assessment: Assessment, on_update: OnUpdate) -> Assessment:
     tabulate = tables.tabulate_whole if request.everything else tables.summarise
 
     # Today's table comes first, so that an interrupted search has one.
-    assessment = replace(assessment, outlook=tabulate(AdvicePlan()))
+    today = tables.tabulate_whole(AdvicePlan()) if request.everything else tables.outline()
+    assessment = replace(assessment, outlook=today)
     if request.no_fixes:
-        return replace(assessment, stage=Stage.COMPLETE)
+        return replace(assessment, stage=Stage.COMPLETE, outlook=tables.attend(today))
 
     plan = _search_steps(assessment, on_update)
     if request.everything:
         on_update(replace(assessment, stage=Stage.STEPS_FOUND, plan=plan))
         plan = add_details(assessment.evaluator, assessment.findings, assessment.year, plan)
 
-    outlook = tabulate(plan) if plan.residual else assessment.outlook
+    outlook = tabulate(plan) if plan.residual else tables.attend(today)
     return replace(assessment, stage=Stage.COMPLETE, plan=plan, outlook=outlook)
 
 

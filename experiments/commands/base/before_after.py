@@ -73,6 +73,18 @@ class BeforeAfter:
 
     def summarise(self, plan: AdvicePlan | None = None) -> Outlook:
         """Return what the first screen shows of that table. Only that gets further trials."""
+        return self.attend(self.outline(plan), plan)
+
+    def attend(self, outlook: Outlook, plan: AdvicePlan | None = None) -> Outlook:
+        """Add to the statements of an `outline` whether an operator ends their outages."""
+        *_, final = self.list_columns(plan).values()
+        with self._evaluator.reporter.phase("table"):
+            worse = [_add_operator(effect, final) for effect in outlook.worse]
+            fatal_losses = [_add_operator(effect, final) for effect in outlook.fatal_losses]
+        return outlook._replace(worse=worse, fatal_losses=fatal_losses)
+
+    def outline(self, plan: AdvicePlan | None = None) -> Outlook:
+        """Return the result of `summarise` without the trials that have operators."""
         columns = self.list_columns(plan)
         designs = list(columns.values())
         final = designs[-1]
@@ -97,10 +109,6 @@ class BeforeAfter:
         fatal_losses = [_add_frequency(effect, final, plan) for effect in fatal_losses]
         fatal_losses = _sort_losses([each for each in fatal_losses if not _is_stated(each, worse)])
         more_worse = [effect for effect in all_worse if effect not in worse]
-
-        with self._evaluator.reporter.phase("table"):
-            worse = [_add_operator(effect, final) for effect in worse]
-            fatal_losses = [_add_operator(effect, final) for effect in fatal_losses]
 
         named = {(effect.fault, effect.harm) for effect in (*worse, *fatal_losses)}
         named.update(_list_fatal_lines(table))
@@ -177,8 +185,11 @@ def _add_frequency(
 
 def _add_operator(effect: FaultEffect, final: DesignTrials) -> FaultEffect:
     """Add whether an operator would end the outage."""
-    is_outage = effect.harm is Harm.DOWN and not effect.trials.is_down_after_repair
-    is_ended = is_outage and final.yields_to_operator(effect.trials, effect.placement)
+    if effect.harm is not Harm.DOWN or effect.trials.is_down_after_repair:
+        return effect
+
+    outlasts_repair = effect.is_site_loss and Harm.DOWN in effect.trials.ended_by_operator
+    is_ended = outlasts_repair or final.yields_to_operator(effect.trials, effect.placement)
     return effect._replace(awaits_operator=is_ended)
 
 

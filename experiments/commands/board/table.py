@@ -6,6 +6,7 @@ are simulated as in `sengu faults`, at last also after a failover. The table is 
 
 import time
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from operator import itemgetter
 from typing import Any, Final, NamedTuple
 
@@ -18,7 +19,7 @@ from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.assessment.findings.ranking import rank_findings
 from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
 from sengu.experiments.assessment.verdict.outcome_wording import describe_placement
-from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+from sengu.experiments.assessment.verdict.verdict import DesignVerdict, attend_verdict
 from sengu.experiments.display.stages import ProgressDisplay
 from sengu.experiments.outcomes.clauses import build_clause, hosts_of_masters
 from sengu.experiments.outcomes.comparison import compare_results
@@ -29,6 +30,8 @@ from sengu.experiments.outcomes.failure_modes import (
 )
 from sengu.experiments.outcomes.fault import lose_host
 from sengu.experiments.outcomes.fault_outcome import FaultOutcome, sort_worst_first
+from sengu.experiments.outcomes.operator_trials import OperatorTrial, attend_outcomes
+from sengu.experiments.outcomes.outcomes import FaultCase
 from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.result_words import (
     name_worst_share,
@@ -97,6 +100,7 @@ class FaultTable:
         self._send = send
         self._designs = [design.spec for design in designs]
         self._outcomes: list[dict[str, FaultOutcome]] = [{} for _ in designs]
+        self._attended: list[dict[OperatorTrial, bool]] = [{} for _ in designs]
         self._judged: list[_JudgedDesign] = []
         self._sent_s = 0.0
 
@@ -105,31 +109,43 @@ class FaultTable:
         faults = dict(enumerate(list_faults_in_order(design, profile) for design in self._designs))
         for side, modes in faults.items():
             first = [mode for mode in modes if mode.fault.kind in ("down", "cut")]
-            self._simulate_faults(side, map_over, range(1), first)
+            self._simulate_faults(side, map_over, range(1), first, profile)
         self._send_table(findings=self._rank(profile))
         for side in reversed(faults):  # The baseline's results are usually in the cache.
-            self._simulate_faults(side, map_over, seeds, faults[side])
+            self._simulate_faults(side, map_over, seeds, faults[side], profile)
 
         for design, by_name in zip(self._subjects, self._outcomes, strict=True):
             outcomes = sort_worst_first(by_name.values())
             evaluator = FixEvaluator(
                 design, map_over, outcomes, profile=profile, reporter=ProgressDisplay()
             )
-            verdict = assess_faults(evaluator).verdict
+            verdict = attend_verdict(assess_faults(evaluator).verdict, evaluator)
             self._judged.append(_JudgedDesign(evaluator, verdict))
 
         summary = self._judged[0].verdict.summary
         self._send_table(findings=self._rank(profile), verdict=summary, complete=True)
 
     def _simulate_faults(
-        self, side: int, map_over: MapInOrder, seeds: range, faults: Sequence[FailureMode]
+        self,
+        side: int,
+        map_over: MapInOrder,
+        seeds: range,
+        faults: Sequence[FailureMode],
+        profile: ProfileSpec,
     ) -> None:
+        design = self._designs[side]
+        by_name = self._outcomes[side]
+
         def add(outcome: FaultOutcome) -> None:
-            self._outcomes[side][outcome.fault] = outcome
+            # The answer of the first stage stands until this one has its own.
+            earlier = by_name.get(outcome.fault, outcome)
+            by_name[outcome.fault] = replace(outcome, yields_to_operator=earlier.yields_to_operator)
             if time.monotonic() - self._sent_s > _SEND_EVERY_S:
                 self._send_table()
 
-        survey_with(map_over, self._designs[side], faults, seeds, on_outcome=add)
+        outcomes = survey_with(map_over, design, faults, seeds, on_outcome=add)
+        for outcome in attend_outcomes(map_over, design, profile, outcomes, self._attended[side]):
+            by_name[outcome.fault] = outcome
 
     def _rank(self, profile: ProfileSpec) -> list[Json]:
         """Return the worst weaknesses, which the page shows until the annual estimate is ready."""
@@ -225,13 +241,16 @@ class FaultTable:
     def _select_trials(
         self, outcomes: Sequence[FaultOutcome | None], placement: Placement
     ) -> list[FaultOutcome | None]:
-        """Return a fault in each design, with any further trials that its verdict rests on."""
+        """Return a fault in each design, with the trials of its verdict and with an operator's."""
         selected = list(outcomes)
         for side, judged in enumerate(self._judged):
             outcome = outcomes[side]
             row = judged.find_row(outcome.mode, placement) if outcome else None
             if outcome and row and len(row.trials) > len(outcome.trials):
-                selected[side] = row
+                outcome = row
+            if outcome and outcome.yields_to_operator is None:
+                (outcome,) = judged.evaluator.trials.attend([FaultCase(outcome, placement)])
+            selected[side] = outcome
         return selected
 
 

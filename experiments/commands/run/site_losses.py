@@ -7,6 +7,7 @@ from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.estimate.analysis.promise import error_budget_s
 from sengu.experiments.outcomes.failure_modes import REPAIRED_NS, possible_faults
+from sengu.experiments.outcomes.operator_trials import attend_outcomes
 from sengu.experiments.outcomes.survey import survey_faults
 from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.results.formatting import format_elapsed
@@ -22,9 +23,10 @@ def describe_site_losses(
         return
 
     budget = format_elapsed(error_budget_s(slo.per, slo.share))
-    designs = {point.design_name: point.design for point in study.points}
+    designs = {point.design_name: point for point in study.points}
     names_by_loss = defaultdict[str, list[str]](list)
-    for name, design in designs.items():
+    for name, point in designs.items():
+        design = point.design
         site_losses = [
             mode
             for mode in possible_faults(design, REPAIRED_NS)
@@ -34,7 +36,7 @@ def describe_site_losses(
             design, site_losses, trials=1, seed=study.seed, workers=execution.workers
         )
 
-        for outcome in outcomes:
+        for outcome in attend_outcomes(map, design, point.profile, outcomes):
             if not summarise(outcome).is_lasting:
                 continue
             if finding := build_finding(outcome, design):

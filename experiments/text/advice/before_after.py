@@ -51,6 +51,11 @@ class FaultEffect(NamedTuple):
         return self.trials.outcome.mode.fault
 
     @property
+    def is_site_loss(self) -> bool:
+        """Whether the fault is the loss of a site."""
+        return self.fault.is_loss and self.fault.sort == "site"
+
+    @property
     def ranked(self) -> RankedHarm:
         """Its gravity and its likelihood."""
         return RankedHarm(

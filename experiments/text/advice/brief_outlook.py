@@ -1,7 +1,7 @@
 """The statements below the table of ``sengu FILE``: what gets worse, and what remains."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import Final
 
 from sengu.experiments.assessment.incidents.annual_share import format_share
@@ -125,13 +125,26 @@ def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[
         if faults := [fault for fault, harm in unnamed if harm is danger]:
             sentences.append(f"{claim} when {_name_other_faults(faults, outlook.design)}.")
 
-    outages = [fault for fault, harm in unnamed if harm is Harm.DOWN]
+    sites = _list_sites_left_to_operator(outlook, named)
+    if sites:
+        targets = join_words([site.target for site in sites], "or")
+        sentences.append(f"The loss of {targets} needs an operator.")
+
+    outages = [fault for fault, harm in unnamed if harm is Harm.DOWN and fault not in sites]
     if outages and (sentences or (losses and has_errors)):
         sentences.append(f"Recovery can fail in {pluralise(len(outages), 'other case')}.")
     elif outages:
         claim = "Recovery can also fail" if losses else "Recovery can fail"
         sentences.append(f"{claim} when {_name_other_faults(outages, outlook.design)}.")
     return losses, sentences
+
+
+def _list_sites_left_to_operator(
+    outlook: Outlook, named: Container[tuple[Fault, Harm | None]]
+) -> list[Fault]:
+    """Return the lost sites that only an operator works around, apart from those ``named``."""
+    awaiting = [each for each in outlook.fatal_losses if each.is_site_loss and each.awaits_operator]
+    return sorted({each.fault for each in awaiting if (each.fault, each.harm) not in named})
 
 
 def _name_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:
