@@ -21,12 +21,14 @@ from sengu.experiments.outcomes.result_words import (
     write_downtime,
     write_duration,
 )
+from sengu.experiments.outcomes.target_roles import TargetRole
 from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.experiments.phrases import join_first, join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import POD_KINDS
+from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.spec.host_ranges import compress_names
 from sengu.models.base.stores.cause import NO_CAUSE
 from sengu.sim.clock import to_seconds
@@ -126,6 +128,11 @@ def build_label(fault: Fault, design: DesignSpec) -> FaultClause:
 
 def build_clause(fault: Fault, design: DesignSpec, *, is_short: bool = False) -> FaultClause:
     """Describe a single fault, such as ``kill redis@a``; with ``is_short``, for a table."""
+    return _word_clause(TargetRole.of(fault, design), is_short=is_short)
+
+
+def _word_clause(role: TargetRole, *, is_short: bool = False) -> FaultClause:
+    fault = role.fault
     kind, sort, names = fault
     template = template_of(kind)
     if is_short:
@@ -135,17 +142,16 @@ def build_clause(fault: Fault, design: DesignSpec, *, is_short: bool = False) ->
 
     # Faults with words of their own
     if kind == UPGRADE:
-        systems = (program.system for program in design.programs())
-        upgraded = next(system for system in systems if system.name == fault.target)
+        upgraded = next(system for system in SYSTEMS if system.name == fault.target)
         return FaultClause("{} is unavailable, as in an upgrade", upgraded.away)
     if fault.is_loss and sort == "site":
-        site = "only site ({})" if len(design.sites) == 1 else "site {}"
+        site = "only site ({})" if role.is_only_site else "site {}"
         return FaultClause(f"{article}{site} is lost", fault.target)
     if kind == "cut":
         return FaultClause(partitioned, join_words(names))
     if kind == "partition" and len(names) > 1:
         return FaultClause(f"{partitioned} from the rest", join_words(names))
-    if kind == "partition" and fault.target not in design.hosts:
+    if kind == "partition" and not role.is_host:
         return FaultClause(f"{article}site {template}", fault.target)
 
     # The usual template, with the target in words
@@ -218,18 +224,27 @@ def describe_fault(
     outcome: FaultOutcome, design: DesignSpec, placement: Placement = INITIAL
 ) -> str:
     """Describe a fault or a chain as a clause: ``the master's host (a) dies``."""
-    masters = hosts_of_masters(design, placement)
+    return describe_targets(list_roles(outcome.mode, design, placement))
 
+
+def list_roles(
+    mode: FailureMode, design: DesignSpec, placement: Placement = INITIAL
+) -> tuple[TargetRole, ...]:
+    """Return the role of each fault's target. After the first, the master may be elsewhere."""
+    first, *later = mode.faults
+    leader = hosts_of_masters(design, placement).get(first.target, "")
+    return TargetRole.of(first, design, leader), *(TargetRole.of(each, design) for each in later)
+
+
+def describe_targets(roles: Sequence[TargetRole]) -> str:
+    """Return the clause of `describe_fault` for the result of `list_roles`."""
     clauses = []
-    for fault in outcome.mode.faults:
-        template, target = build_clause(fault, design)
-        if target in design.hosts and fault.kind not in POD_KINDS:
-            noun = "pod" if design.hosts[target].pod else "host"
-            leader = masters.get(target)
-            target = f"the {leader}'s {noun} ({target})" if leader else f"{noun} {target}"
+    for role in roles:
+        template, target = _word_clause(role)
+        if role.is_host and target == role.fault.target and role.fault.kind not in POD_KINDS:
+            noun = "pod" if role.is_pod else "host"
+            target = f"the {role.leader}'s {noun} ({target})" if role.leader else f"{noun} {target}"
         clauses.append(template.format(target))
-
-        masters = {}  # After a first fault, the master may be elsewhere.
     return ", and then ".join(clauses)
 
 

@@ -7,14 +7,10 @@ from sengu.experiments.advice.steps.step import PlanSteps, get_settings
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario, Settings
-from sengu.experiments.estimate.annual.amounts import format_mean, write_downtime
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.decisions.materiality import judge_harm
 from sengu.experiments.outcomes.fault_result import FATAL
 from sengu.experiments.outcomes.trial_summary import TrialSummary
-from sengu.experiments.phrases import join_words, name_steps, pluralise
-from sengu.experiments.results.estimate_text import is_unseen, write_probability
-from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import (
     DOWNTIME,
     LONG_SPLIT_BRAIN_S,
@@ -22,12 +18,25 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
+from sengu.experiments.results.statistics.interval import Interval
 
 SHOWN_HARMS: Final = (DOWNTIME, SPLIT_BRAIN_RISK, WRITES_LOST)
 """The annual rows of the outcome table, which have the present figures."""
 
 _LOSS_TRIALS: Final = 3
 """Heuristic: a loss that is fatal in this many trials in a row is so not by chance."""
+
+
+class HarmLevel(NamedTuple):
+    """A harm in an average year: seconds, writes or a probability."""
+
+    harm: Metric
+    value: Interval
+
+    @classmethod
+    def of(cls, year: YearlyTotal, harm: Metric, long_s: float = LONG_SPLIT_BRAIN_S) -> HarmLevel:
+        """Read it from an estimate. ``long_s`` is the split brain that counts for the risk."""
+        return cls(harm, year.risk(long_s) if harm == SPLIT_BRAIN_RISK else year.interval_of(harm))
 
 
 class FreePlan(NamedTuple):
@@ -37,14 +46,14 @@ class FreePlan(NamedTuple):
         steps: in their order, without costs and without lines for the real programs.
         omitted: the numbers of the whole plan's steps that it lacks, if it has all the others as
             they are, and no further one; otherwise empty.
-        falls, rises: each harm with its new figure, such as "the downtime to about 63 s".
+        falls, rises: each such harm with its new figure.
         new_losses: the hosts and sites whose loss it makes fatal.
     """
 
     steps: PlanSteps
     omitted: tuple[int, ...]
-    falls: tuple[str, ...]
-    rises: tuple[str, ...] = ()
+    falls: tuple[HarmLevel, ...]
+    rises: tuple[HarmLevel, ...] = ()
     new_losses: tuple[str, ...] = ()
 
     @property
@@ -57,27 +66,6 @@ class FreePlan(NamedTuple):
         """Whether a step needs a way to power hosts off, which counts as free."""
         return any(step.remedy.change.needs_power_control for step in self.steps)
 
-    @property
-    def text(self) -> str:
-        """The steps and their effect, as a sentence."""
-        subject = f"Another plan of {pluralise(len(self.steps), 'step')}"
-        if self.omitted:
-            subject = f"Without {name_steps(self.omitted)}, the plan"
-
-        need = " but power control" if self.needs_power_control else ""
-        falls = self.falls[:2] if self.warning else self.falls  # The screen has no room for more.
-        text = f"{subject} needs no purchase{need}, and cuts {join_words(falls)}"
-        if self.rises:
-            text += f", but raises {join_words(self.rises)}"
-        return f"{text}. {self.warning}".rstrip()
-
-    @property
-    def warning(self) -> str:
-        """The losses that it makes fatal, as a sentence; empty if there are none."""
-        if not self.new_losses:
-            return ""
-        return f"The loss of {join_words(self.new_losses, 'or')} is then fatal."
-
 
 def describe_free_plan(
     evaluator: FixEvaluator, free: PlanSteps, whole: PlanSteps
@@ -86,7 +74,8 @@ def describe_free_plan(
     if not free:
         return None
 
-    falls, rises = describe_effect(estimate_effect(evaluator, get_settings(free)))
+    effect = estimate_effect(evaluator, get_settings(free))
+    falls = _select_levels(effect, "better")
     if not falls:
         return None
 
@@ -95,7 +84,7 @@ def describe_free_plan(
         steps=steps,
         omitted=list_omitted_steps(free, whole),
         falls=falls,
-        rises=rises,
+        rises=_select_levels(effect, "worse"),
         new_losses=list_new_losses(evaluator, get_settings(free)),
     )
 
@@ -126,27 +115,10 @@ def list_omitted_steps(free: PlanSteps, whole: PlanSteps) -> tuple[int, ...]:
     return tuple(number for settings, number in numbers.items() if settings not in kept)
 
 
-def describe_effect(effect: AnnualEffect) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return the harms that clearly fall, and those that clearly rise, each with its new figure."""
-    falls = []
-    rises = []
-    for harm in SHOWN_HARMS:
-        judgement = judge_change(harm, effect)
-        figure = f"the {harm.name} to {_format_roughly(effect.after, harm)}"
-        if judgement == "better":
-            falls.append(figure)
-        elif judgement == "worse":
-            rises.append(figure)
-    return tuple(falls), tuple(rises)
-
-
-def _format_roughly(year: YearlyTotal, harm: Metric) -> str:
-    """Format a figure that is printed without its interval. An unseen harm has only a bound."""
-    if harm == SPLIT_BRAIN_RISK and not is_unseen(year.risk()):
-        return f"about {format_percent(year.risk().estimate)}"
-    if harm != SPLIT_BRAIN_RISK and year.mean_of(harm):
-        return f"about {format_harm(year, harm)}"
-    return format_harm(year, harm)
+def _select_levels(effect: AnnualEffect, judgement: str) -> tuple[HarmLevel, ...]:
+    """Return the new figures of the harms for which `judge_change` has some answer."""
+    harms = [harm for harm in SHOWN_HARMS if judge_change(harm, effect) == judgement]
+    return tuple(HarmLevel.of(effect.after, harm) for harm in harms)
 
 
 def judge_change(harm: Metric, effect: AnnualEffect) -> str:
@@ -156,16 +128,3 @@ def judge_change(harm: Metric, effect: AnnualEffect) -> str:
     if harm in effect.better:
         return "better"
     return "worse" if harm in effect.worse else "unknown"
-
-
-def format_harm(year: YearlyTotal, harm: Metric, long_s: float = LONG_SPLIT_BRAIN_S) -> str:
-    """Format an annual figure without its interval; a risk that was never seen as its bound."""
-    if harm == DOWNTIME:
-        return write_downtime(year).estimate
-    if harm == SPLIT_BRAIN_RISK:
-        risk = year.risk(long_s)
-        text = write_probability(risk)
-        return text.remark if is_unseen(risk) and text.remark else text.estimate
-    if not year.mean_of(harm):
-        return "none in the sample"
-    return format_mean(year, harm)

@@ -9,6 +9,7 @@ from sengu.experiments.advice.effects.rises import AnnualRise, find_rises
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.candidates.errors import RemainingError, list_remaining_errors
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.cost_wording import describe_cost
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario
@@ -66,12 +67,9 @@ class RemainingCost(NamedTuple):
     def text(self) -> str:
         """The fault and its effect, as a clause."""
         cost = self.regression
-        when = cost.when
-        if cost.mode.fault.host != cost.placement.host:
-            when += cost.placement.condition
-        if not self.has_rate:
-            return cost._replace(when=f"{when} (no rate)", is_rare=False).text
-        return cost._replace(when=when).text
+        is_moved_master = cost.mode.fault.host == cost.placement.host
+        condition = "" if is_moved_master else cost.placement.condition
+        return describe_cost(cost, condition=condition, has_rate=self.has_rate)
 
 
 class ShownCosts(NamedTuple):

@@ -1,20 +1,17 @@
-"""Regressions: the faults that a change makes worse, and the costs of a change as clauses."""
+"""Regressions: the faults that a change makes worse. ``cost_wording.py`` words them."""
 
-from collections.abc import Iterable
 from typing import NamedTuple
 
 from sengu.experiments.assessment.differences.changes import is_serious, worsened_harm
-from sengu.experiments.outcomes.clauses import describe_effect, describe_fault
+from sengu.experiments.outcomes.clauses import list_roles
+from sengu.experiments.outcomes.durations import NO_TIME
 from sengu.experiments.outcomes.failure_modes import CLEAN_RESTART, OPERATIONS, FailureMode
 from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import Placement
-from sengu.experiments.outcomes.result_words import write_downtime
+from sengu.experiments.outcomes.target_roles import TargetRole
 from sengu.experiments.outcomes.trial_summary import summarise
-from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.system import ProposedChange
-from sengu.sim.clock import NS_PER_S
 lazy from sengu.experiments.outcomes.rates import FaultRates
 
 
@@ -23,7 +20,7 @@ class Regression(NamedTuple):
 
     Attributes:
         outcome, placement: its trials in the changed design, and where the master is.
-        when, effect: the fault and its effect after the change, as clauses.
+        roles: what the target of each fault is in that design.
         is_serious: its harm has become lasting or total, or it loses much more data.
         harm: the harm that has grown.
         is_rare: the fault is rare under the evaluator's profile.
@@ -32,8 +29,7 @@ class Regression(NamedTuple):
 
     outcome: FaultOutcome
     placement: Placement
-    when: str
-    effect: str
+    roles: tuple[TargetRole, ...]
     is_serious: bool
     harm: HarmKind
     is_rare: bool
@@ -61,21 +57,12 @@ class Regression(NamedTuple):
         return not self.is_serious, self.is_rare, is_operation
 
     @property
-    def text(self) -> str:
-        """The fault and its effect, as one clause."""
-        rarity = " (a rare fault)" if self.is_rare else ""
-        text = f"when {self.when}{rarity}, {self.effect}"
-        if self.is_slower_failover:
-            text += f" (now {write_downtime(summarise(self.before))})"
-        return text
-
-    @property
     def is_slower_failover(self) -> bool:
         """Whether users wait for the loss of a host with and without the change, but longer."""
         fault = self.mode.fault
         is_host_loss = fault.is_loss and fault.sort == "host"
         is_wait = self.harm == "outage" and summarise(self.outcome).worst_outage.is_brief
-        was_wait = bool(write_downtime(summarise(self.before)))
+        was_wait = summarise(self.before).worst_outage.ends != NO_TIME
         return is_host_loss and is_wait and was_wait
 
 
@@ -98,21 +85,9 @@ def find_regression(
     return Regression(
         outcome=after,
         placement=placement,
-        when=describe_fault(after, design),
-        effect=describe_effect(after, harm),
+        roles=list_roles(after.mode, design),
         is_serious=is_serious(before, after),
         harm=harm,
         is_rare=rates.is_rare(after.mode.fault),
         before=before,
     )
-
-
-def list_costs(change: ProposedChange, regressions: Iterable[Regression]) -> tuple[str, ...]:
-    """Return all costs of a change as clauses: its regressions, its latency and its price."""
-    costs = [regression.text for regression in regressions]
-    if change.slower_ns:
-        slower_ms = change.slower_ns / NS_PER_S * 1000
-        costs.append(f"each write takes {short_number(slower_ms)} ms longer")
-    if change.price:
-        costs.append(change.price)
-    return tuple(costs)

@@ -2,7 +2,8 @@
 
 from typing import NamedTuple
 
-from sengu.experiments.assessment.differences.regressions import Regression, list_costs
+from sengu.experiments.assessment.differences.cost_wording import list_costs
+from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.config_files.base.instructions import Step, describe_risks
 from sengu.models.base.system import ProposedChange
 

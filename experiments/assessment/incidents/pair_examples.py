@@ -8,7 +8,6 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.incidents.examples import (
     MAX_ATTEMPTS,
-    OPERATORS,
     SIMILAR,
     Example,
     StartState,
@@ -28,6 +27,7 @@ from sengu.experiments.outcomes.failure_modes import (
     build_overlap,
 )
 from sengu.experiments.outcomes.fault_outcome import FaultOutcome
+from sengu.experiments.outcomes.operator_trials import OPERATORS
 from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.sim.clock import to_seconds

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.assessment.differences.cost_wording import describe_cost
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 
 ByFault = defaultdict[str, list[object]]
@@ -59,7 +60,7 @@ def export_alternative(
         "survives": [*alternative.sites],
         "changes": [change.text for change in alternative.steps],
         "needs": {"hosts": alternative.added_hosts, "sites": alternative.added_sites},
-        "costs": [cost.text for cost in alternative.costs],
+        "costs": [describe_cost(cost) for cost in alternative.costs],
         "set": [*alternative.settings],
         "annual": estimate_effect(evaluator, alternative.settings).to_json(),
     }

@@ -6,6 +6,7 @@ from sengu.experiments.config_files.base.instructions import format_steps
 from sengu.experiments.text.advice.before_after import Outlook
 from sengu.experiments.text.advice.brief_changes import describe_open_findings, give_reason
 from sengu.experiments.text.advice.brief_outlook import list_outlook
+from sengu.experiments.text.advice.free_plan_words import summarise_free_plan
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     describe_empty_plan,
@@ -36,7 +37,7 @@ def serialise_plan(plan: AdvicePlan, outlook: Outlook | None = None) -> dict[str
     if outlook and not steps:
         remarks.append(describe_empty_plan(plan))
     if plan.free:
-        remarks.append(plan.free.text)
+        remarks.append(summarise_free_plan(plan.free))
         if not plan.free.omitted:
             remarks += [f"Its step {number}: {text}" for number, text in list_free_steps(plan.free)]
     if plan.residual:

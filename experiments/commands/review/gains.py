@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from sengu.experiments.advice.effects.free_plan import SHOWN_HARMS, format_harm, judge_change
+from sengu.experiments.advice.effects.free_plan import SHOWN_HARMS, HarmLevel, judge_change
 from sengu.experiments.advice.steps.step import needs_later_step
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
@@ -13,6 +13,7 @@ from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
 from sengu.experiments.scorecard.annual_rows import fit_unit, write_level
+from sengu.experiments.text.advice.free_plan_words import format_level
 lazy from sengu.experiments.advice.plan import AdvicePlan
 
 MAX_ESTIMATES: Final = 3
@@ -107,7 +108,7 @@ def _format_mean(year: YearlyTotal, harm: Metric, long_s: float) -> str:
     """Write a figure as the scorecard does; a harm that was never seen as its bound."""
     value = year.estimate(harm, long_s)
     if not (value and value.estimate):
-        return format_harm(year, harm, long_s)
+        return format_level(HarmLevel.of(year, harm, long_s))
     return write_level(value, fit_unit(harm, [value.estimate_or_bound]))
 
 

@@ -11,6 +11,7 @@ from jinja2 import Environment
 
 from sengu.experiments.api.designs import describe_assumptions
 from sengu.experiments.api.scenes import draw_design
+from sengu.experiments.assessment.differences.cost_wording import describe_cost
 from sengu.experiments.commands.base.saving import format_command
 from sengu.experiments.commands.review import (
     annual_figures,
@@ -72,6 +73,7 @@ _HELPERS: Final = {
     "build_sheet_grid": build_sheet_grid,
     "choose_design": choose_design,
     "describe_causes": describe_causes,
+    "describe_cost": describe_cost,
     "list_step_notes": list_step_notes,
     "write_legend": write_legend,
     "group_steps": group_steps,

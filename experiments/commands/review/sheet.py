@@ -23,6 +23,7 @@ from sengu.experiments.phrases import (
 )
 from sengu.experiments.text.advice.brief_changes import describe_open_findings, shorten_change
 from sengu.experiments.text.advice.brief_outlook import list_outlook
+from sengu.experiments.text.advice.free_plan_words import warn_of_new_losses
 from sengu.experiments.text.advice.proposals import POWER_CONTROL, count_purchases, describe_price
 lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.commands.review.review import Review
@@ -102,11 +103,12 @@ def _describe_free_plan(plan: AdvicePlan) -> str:
     need = "no purchase but power control" if free.needs_power_control else "no purchase"
     if not free.omitted:
         subject = f"Another plan of {pluralise(len(free.steps), 'step')}, listed below,"
-        return f"{subject} needs {need}. {free.warning}".rstrip()
+        return " ".join([f"{subject} needs {need}.", *warn_of_new_losses(free)])
 
     kept = [number for number in range(1, len(plan.steps) + 1) if number not in free.omitted]
     verb = "needs" if len(kept) == 1 else "need"
-    return f"{capitalise_first(name_steps(kept))} alone {verb} {need}. {free.warning}".rstrip()
+    sentence = f"{capitalise_first(name_steps(kept))} alone {verb} {need}."
+    return " ".join([sentence, *warn_of_new_losses(free)])
 
 
 def list_other_steps(plan: AdvicePlan) -> list[str]:

@@ -5,7 +5,7 @@ from itertools import groupby
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
-from sengu.experiments.assessment.differences.regressions import list_costs
+from sengu.experiments.assessment.differences.cost_wording import list_costs
 from sengu.experiments.commands.review.gains import AnnualChange, list_annual_changes
 from sengu.experiments.phrases import (
     capitalise_first,

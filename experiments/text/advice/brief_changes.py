@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from sengu.experiments.assessment.differences.regressions import list_costs
+from sengu.experiments.assessment.differences.cost_wording import list_costs
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.verdict.survival import select_lasting_trials
 from sengu.experiments.config_files.assembly.lint import RULES
@@ -13,6 +13,7 @@ from sengu.experiments.display.rendering import Verbatim, width
 from sengu.experiments.phrases import capitalise_first, join_words, lowercase_first, pluralise
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, WRITES_LOST
 from sengu.experiments.text.advice.brief_findings import name_findings
+from sengu.experiments.text.advice.free_plan_words import summarise_free_plan
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     count_purchases,
@@ -47,7 +48,8 @@ def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
             mark = MAIN_MARK if step.is_main and len(plan.steps) > 1 else ""
             yield from _format_proposal(step, mark, plan)
         if plan.free:
-            yield plan.free.text if plan.free.omitted else f"{plan.free.text} --all lists it."
+            summary = summarise_free_plan(plan.free)
+            yield summary if plan.free.omitted else f"{summary} --all lists it."
     elif plan.findings or plan.errors or plan.forbidden_by:
         yield ""
         yield describe_empty_plan(plan, "No further change" if verdict.errors else "No change")

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.differences.annual_effect import OBJECTIONS
-from sengu.experiments.assessment.differences.regressions import list_costs
+from sengu.experiments.assessment.differences.cost_wording import describe_cost, list_costs
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.experiments.estimate.annual.amounts import write_downtime
@@ -180,7 +180,7 @@ def describe_vetoes(plan: AdvicePlan) -> Iterator[tuple[str, str]]:
     for veto in plan.vetoes:
         title = veto.change.text
         if veto.cost:
-            yield title, veto.cost.text
+            yield title, describe_cost(veto.cost)
         elif veto.objection:
             yield title, f"it {OBJECTIONS[veto.objection]}"
         else:

@@ -8,6 +8,7 @@ from sengu.experiments.assessment.verdict.survival_wording import (
     describe_fatal_faults,
     describe_survival,
 )
+from sengu.experiments.outcomes.clauses import describe_targets
 from sengu.experiments.phrases import pluralise
 from sengu.experiments.text.advice.error_line import describe_errors, describe_forbidden
 
@@ -49,5 +50,5 @@ def describe_missing_failover(missing: MissingFailover | None) -> Iterator[str]:
         need = describe_forbidden(missing.change, missing.constraint, missing.sites)
         yield f"An automatic failover needs {need}."
     else:
-        when = missing.split.when + missing.split.placement.condition
+        when = describe_targets(missing.split.roles) + missing.split.placement.condition
         yield f"The failover stays manual: an automatic one would give two masters when {when}."

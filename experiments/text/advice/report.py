@@ -7,11 +7,13 @@ lazy from rich.table import Table
 from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.advice.steps.alternative import Alternative
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.cost_wording import describe_cost
 from sengu.experiments.config_files.base.instructions import Step, format_steps
 from sengu.experiments.display.number_table import compact_table
 from sengu.experiments.display.rendering import Verbatim
 from sengu.experiments.phrases import join_words
 from sengu.experiments.text.advice.before_after import QUICK
+from sengu.experiments.text.advice.free_plan_words import summarise_free_plan
 from sengu.experiments.text.advice.proposals import (
     Proposal,
     count_purchases,
@@ -48,7 +50,7 @@ def format_changes(
         yield from _format_proposals(steps, everything=everything, with_lines=with_lines)
 
         if plan.free:
-            yield wrap_item(plan.free.text)
+            yield wrap_item(summarise_free_plan(plan.free))
             if not plan.free.omitted:
                 yield from (
                     wrap_item(f"   {number}  {text}") for number, text in list_free_steps(plan.free)
@@ -108,7 +110,7 @@ def _format_alternative(alternative: Alternative) -> Iterator[Table | str]:
     if purchases:
         yield f"Needs: {purchases}."
     for cost in alternative.costs:
-        yield wrap_item(f"Cost: {cost.text}.")
+        yield wrap_item(f"Cost: {describe_cost(cost)}.")
 
     rows = list_annual_rows([alternative.year])
     yield compact_table([ANNUAL_HEADING, "quick estimate"], *rows, text_columns=None)

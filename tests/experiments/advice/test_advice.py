@@ -264,7 +264,7 @@ def test_a_slow_recovery_has_its_real_duration():
     assert outcome.down_worst_s == pytest.approx(42 * 60, abs=30)
     assert outcome.until == "51min"
     assert build_finding(outcome, design.spec).effect.endswith(
-        "is repaired, and in one trial 12 min longer"
+        "is repaired or worked around, and in one trial 12 min longer"
     )
 
 

@@ -85,7 +85,7 @@ def test_the_steps_remove_most_harm_with_any_seed(faults):
     printed, true = (year.interval_of("total_downtime_s") for year in (plan.effect.after, other))
     assert printed.low <= true.high and true.low <= printed.high
     costs = [*step.remedy.regressions for step in plan.steps]
-    assert not [cost.text for cost in costs if cost.mode.fault.is_loss and cost.is_serious]
+    assert not [cost.fault for cost in costs if cost.mode.fault.is_loss and cost.is_serious]
 
 
 def test_json_includes_the_earlier_steps(faults):

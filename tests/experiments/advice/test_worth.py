@@ -4,6 +4,7 @@ import pytest
 
 from sengu.experiments.advice.plan import AdvicePlan
 from sengu.experiments.api.designs import Design, Profile, parse_design
+from sengu.experiments.assessment.differences.cost_wording import describe_cost
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.screening import screen_change
 from sengu.experiments.assessment.differences.variants import BASELINE, Scenario
@@ -46,7 +47,7 @@ def test_a_cost_that_depends_on_timing_is_found():
     evaluator = FixEvaluator(MYSQL, map, survey(MYSQL, "down db2", trials=8))
     costs = {cost.fault: cost for cost in screen_change(evaluator.trials, change)}
     assert costs["quick-restart mysql@db1"].is_serious
-    assert costs["quick-restart mysql@db1"].effect.endswith(" of 8 trials")
+    assert describe_cost(costs["quick-restart mysql@db1"]).endswith(" of 8 trials")
 
 
 def test_the_read_only_start_makes_a_clean_restart_fatal():
@@ -58,7 +59,7 @@ def test_the_read_only_start_makes_a_clean_restart_fatal():
     assert cost.is_serious
     assert cost.mode.orders == ("down mysql@db1 at 60s for 5s",)
     assert (
-        cost.text
+        describe_cost(cost)
         == "when mysql on db1 is restarted cleanly, nobody can write until an operator acts"
     )
 

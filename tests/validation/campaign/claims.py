@@ -14,7 +14,9 @@ from typing import Final
 
 import sengu
 from sengu.experiments.advice.steps.example import StepExample
+from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.findings.finding import SHOWN
+from sengu.experiments.outcomes.clauses import describe_effect, describe_targets
 from sengu.experiments.outcomes.placements import Placement
 from sengu.experiments.text.outcomes import replay_commands
 from sengu.models.base.changes import merge_settings
@@ -55,6 +57,11 @@ _LASTING_S: Final = 300.0
 """A harm that lasts until the repair, or to the end of the trial, is at least this long."""
 
 
+def _claim_cost(cost: Regression, settings: tuple[str, ...]) -> _Claim:
+    effect = describe_effect(cost.outcome, cost.harm)
+    return describe_targets(cost.roles), effect, [settings], cost.outcome.seeds
+
+
 def check_claims(case: Case) -> Figures:
     """Replay what `sengu faults` prints about its first findings."""
     with TemporaryDirectory() as directory:
@@ -73,12 +80,12 @@ def check_claims(case: Case) -> Figures:
                 counts["claims"] += 1
             for cost in step.remedy.main_costs:
                 settings = _place(path, step.settings, cost.placement)
-                claims.append((cost.when, cost.effect, [settings], cost.outcome.seeds))
+                claims.append(_claim_cost(cost, settings))
             earlier = step.settings
         if residual := faults._plan.residual:
             for cost in (remaining.regression for remaining in residual.costs[:2]):
                 settings = _place(path, earlier, cost.placement)
-                claims.append((cost.when, cost.effect, [settings], cost.outcome.seeds))
+                claims.append(_claim_cost(cost, settings))
         for when, effect, variants, seeds in claims:
             if not (orders := _read_fault(when)):
                 counts["skipped"] += 1

@@ -35,6 +35,7 @@ from sengu.experiments.outcomes.consequences import Consequences
 from sengu.experiments.outcomes.failure_modes import QUICK_RESTART
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.placements import INITIAL
+from sengu.experiments.outcomes.target_roles import TargetRole
 from sengu.experiments.text.advice.proposals import describe_steps, describe_unfixed
 from sengu.experiments.text.advice.remaining import describe_residual
 from sengu.models.base.system import ProposedChange
@@ -146,6 +147,9 @@ def test_a_rise_is_found_although_the_total_falls():
     ]
 
 
+COST = "Remaining cost of step 1: when mysql on a crashes"
+
+
 @pytest.mark.parametrize(
     ("sources", "harm", "ends", "line"),
     [
@@ -154,22 +158,23 @@ def test_a_rise_is_found_although_the_total_falls():
             ("crash",),
             "outage",
             "by a person",
-            "Remaining cost of step 1: when X (a rare fault), Y.",
+            f"{COST} (a rare fault), users are down until an operator acts.",
         ),
         (
             ("hang",),
             "outage",
             "after repair",
-            "Remaining cost of step 1: when X (a rare fault), Y.",
+            f"{COST} (a rare fault), users are down until it is repaired or worked around.",
         ),
         ((), "outage", "after repair", "The steps make 1 more fault worse; see --all."),
-        ((), "lost writes", "by itself", "Remaining cost of step 1: when X (no rate), Y."),
+        ((), "lost writes", "by itself", f"{COST} (no rate), no write is lost."),
     ],
 )
 def test_a_rise_replaces_the_trials_of_its_fault(sources, harm, ends, line):
     """One cost would be printed twice, or a mean would hide an outage that needs an operator."""
     outcome = make_outcome("kill mysql@a", wait(600, ends))
-    regression = Regression(outcome, INITIAL, "X", "Y", is_serious=True, harm=harm, is_rare=True)
+    roles = (TargetRole(outcome.mode.fault),)
+    regression = Regression(outcome, INITIAL, roles, is_serious=True, harm=harm, is_rare=True)
     cost = RemainingCost(1, regression, has_rate=bool(sources), sources=sources)
     rises = find_rises(AnnualEffect(year_of(crash=8), year_of(crash=84)))
     residual = NOTHING_LEFT._replace(rises=rises, costs=(cost,))

@@ -19,6 +19,7 @@ from sengu.experiments.advice.steps.step import get_settings, make_steps
 from sengu.experiments.api.designs import Design
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.text.advice.free_plan_words import summarise_free_plan
 from sengu.models.base.changes import combine
 from sengu.models.base.system import ChangeKind, ProposedChange
 from tests.support.single_faults import year_with
@@ -94,7 +95,7 @@ def test_the_free_plan_names_each_harm_that_clearly_changes(after, ending):
 
     plan = describe_free_plan(evaluator, whole[:1], whole)
     expected = ending and f"Without step 2, the plan needs no purchase, and {ending}"
-    assert (plan and plan.text) == expected
+    assert (plan and summarise_free_plan(plan)) == expected
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 import sengu
+from sengu.experiments.assessment.differences.cost_wording import describe_cost
 from sengu.experiments.assessment.differences.regressions import (
     Regression,
     find_regression,
@@ -27,8 +28,7 @@ def regression_of(fault, before=HARMLESS, after=HARMLESS, **fields):
     regression = Regression(
         outcome=make_outcome(fault, after),
         placement=INITIAL,
-        when="a fails",
-        effect="users wait",
+        roles=(),
         is_serious=False,
         harm="outage",
         is_rare=False,
@@ -82,4 +82,4 @@ def test_a_slower_failover_is_a_longer_wait_for_a_dead_host(fault, before, after
     """A new or lasting outage would pass for a slower failover."""
     regression = regression_of(fault, before, after, harm=harm)
     assert regression.is_slower_failover == is_slower
-    assert regression.text.endswith("(now 10 s)") == is_slower
+    assert describe_cost(regression).endswith("(now 10 s)") == is_slower
