@@ -285,7 +285,7 @@ def test_a_row_after_a_failover_is_shown_and_played() -> None:
     assert len({each["label"] for each in rows.values()}) == len(rows)
 
     (cell,) = row["cells"]
-    assert dict(cell["harms"])["down"].startswith("down until repaired")
+    assert dict(cell["harms"])["down"] == "down until an operator acts"
 
     frames = ask(board, "/play", **cell["trial"], small=False)["frames"]
     down_s = sum(frame["to_s"] - frame["from_s"] for frame in frames if frame["service"] == "down")
@@ -370,7 +370,7 @@ def test_the_table_names_both_sides_of_a_trade_off() -> None:
     rows = {row["fault"]: row for row in table["rows"]}
     now, before = (dict(cell["harms"]) for cell in rows["cut east-west"]["cells"])
     assert rows["cut east-west"]["verdict"] == "trade-off"
-    assert now == {"down": "half down until repaired"}
+    assert now == {"down": "half down until an operator acts"}
     assert {"split-brain", "lost-writes"} <= {*before}
     assert rows["down a"]["verdict"] == ""
     assert "lost-writes" in dict(rows["kill redis@a"]["cells"][0]["harms"])
@@ -394,7 +394,7 @@ def test_a_fatal_fault_that_is_now_survived_is_better() -> None:
 
     row = find_loss(moved, before=TWO_SITES)
     now, before = (dict(cell["harms"]) for cell in row["cells"])
-    assert before["down"].startswith("down until repaired") and "down brief" in now
+    assert before["down"] == "down until an operator acts" and "down brief" in now
     assert row["verdict"] == "better"
     assert find_loss(TWO_SITES, before=moved)["verdict"] == "worse"
 

@@ -263,6 +263,16 @@ def test_without_steps_the_fatal_faults_are_listed():
     ]
 
 
+def test_no_count_hides_a_site_that_is_left_to_an_operator():
+    """The screen would not say that the plan relies on an operator when a site is lost."""
+    trials = {"down a": [SPLIT], "down b": [HALF_DOWN], "down c": [DOWN], "down d": [DOWN]}
+    trials["down west"] = [outage(2400, "by a person", unserved=HALF_DOWN.unserved)]
+    *stated, last = read_statements(judge(trials))
+
+    assert not any("west" in line for line in stated)
+    assert last == "The loss of west needs an operator."
+
+
 def test_no_count_hides_a_split_brain():
     """A count of other cases would be all that is said of two masters."""
     trials = {"down c": [DOWN], "hang c": [DOWN], "hang d": [DOWN], "hang a": [SPLIT]}
