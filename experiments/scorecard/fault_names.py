@@ -64,7 +64,7 @@ def name_incident(row: ComparedFault, points: SweptPoints) -> str:
     elif fault.sort == "process":
         target = role or (target if fault.names[0] == fault.host else f"process {target}")
     elif fault.kind == "cut":
-        template = f"link {template.removeprefix('link ')}"
+        template = "link {} is cut"
 
     placement = describe_placement([fault], row.placement, design)
     return f"{template.format(target)} {row.clause}".rstrip() + placement

@@ -331,7 +331,7 @@ class HeadlineWriter:
 
         aim = "for automatic failover" if is_failover else f"to survive the loss of {lost[0]}"
         text = f"{verdict} {aim}; {rival} would {self._predict(gain, with_period=False)}"
-        return Headline(text, leader, step, [gain])
+        return self._add_lower_risk(Headline(text, leader, step, [gain]), step)
 
     def _refute_later_loss(
         self, verdict: str, step: OptionStep, gain: Change | None
@@ -345,7 +345,17 @@ class HeadlineWriter:
             text = f"{verdict}: {rival} loses the second failover{self._describe_tie(step)}"
             return Headline(text, step.start, step)
         text = f"{verdict} for the second failover; {rival} would {self._predict(gain)}"
-        return Headline(text, step.start, step, [gain])
+        return self._add_lower_risk(Headline(text, step.start, step, [gain]), step)
+
+    def _add_lower_risk(self, headline: Headline, step: OptionStep) -> Headline:
+        """Add to what a rejected rival would cut the split-brain risk, if it clearly cuts that."""
+        risk = next((each for each in step.gains if each.metric == SPLIT_BRAIN_RISK), None)
+        if risk is None or risk in headline.reasons:
+            return headline
+
+        levels = self._write_levels(risk, with_period=False)
+        text = f"{headline.text}, and {_name_metric(risk.metric)} {levels}".rstrip()
+        return headline._replace(text=text, reasons=[*headline.reasons, risk])
 
     def _describe_lesser_difference(self, verdict: str) -> Headline | None:
         """Name a rival that differs only in a wait, or in a metric that decides nothing."""
@@ -510,7 +520,7 @@ class HeadlineWriter:
         keys = list(self._main.reference.values)
         if len(keys) != 1:
             return "combination" if keys else "design"
-        return self.names.name_setting(keys[0]).removeprefix("the ")
+        return self.names.name_bare(keys[0])
 
     def _name_shown(self) -> str:
         return "a year" if self.may_add else join_words([*map(_name_metric, self.shown)], "or")

@@ -62,6 +62,10 @@ class Names:
         """Name a parameter as a noun: ``the quorum``."""
         return name_as_noun(self._shorten(key))
 
+    def name_bare(self, key: str) -> str:
+        """Name a parameter without its article: ``quorum``."""
+        return name_as_noun(self._shorten(key), with_article=False)
+
     def assign(self, option: ComparedOption, preposition: str, keys: Sequence[str] = ()) -> str:
         """Name each setting, or only ``keys``, before its value: ``the quorum to 2``."""
         values = {key: _quote(spell_value(option.values[key])) for key in keys or option.values}

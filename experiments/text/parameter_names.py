@@ -172,9 +172,11 @@ def _phrase_value(name: str, value: str) -> str:
     return _RECONNECT_LABELS.get(value, "") if name == _RECONNECT else ""
 
 
-def name_as_noun(name: str) -> str:
+def name_as_noun(name: str, *, with_article: bool = True) -> str:
     """Return a setting's name as it stands within a sentence."""
-    return f"“{name}”" if name == _RECONNECT else f"the {name}"
+    if name == _RECONNECT:
+        return f"“{name}”"
+    return f"the {name}" if with_article else name
 
 
 def spell_value(label: str) -> str:

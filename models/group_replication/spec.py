@@ -154,9 +154,15 @@ class GroupReplicationSpec(StrictModel):
         return configured or ("READ_ONLY" if self.version == "8.0" else "OFFLINE_MODE")
 
     @property
+    def consistency(self) -> Consistency:
+        """The effective ``group_replication_consistency``."""
+        configured = self.group_replication_consistency
+        return configured or ("EVENTUAL" if self.version == "8.0" else "BEFORE_ON_PRIMARY_FAILOVER")
+
+    @property
     def waits_for_all_members(self) -> bool:
         """Whether each write waits for every member."""
-        return self.group_replication_consistency in ("AFTER", "BEFORE_AND_AFTER")
+        return self.consistency in ("AFTER", "BEFORE_AND_AFTER")
 
     def weight_of(self, host: str) -> int:
         """Return the effective ``group_replication_member_weight`` of a member."""

@@ -21,6 +21,7 @@ type _Inputs = tuple[DesignSpec, ProfileSpec]
 
 EFFECTIVE_VALUES: Final = {
     "allow_stale": "allows_stale",
+    "group_replication_consistency": "consistency",
     "group_replication_exit_state_action": "exit_state_action",
     "max_stale": "max_stale_ns",
     "raft_multiplier": "multiplier",

@@ -1,6 +1,6 @@
 """Describe the errors that the recommended steps leave, and what each needs."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -26,11 +26,15 @@ def describe_errors(errors: Sequence[RemainingError]) -> str:
 
 def count_error_needs(errors: Sequence[RemainingError]) -> Iterator[str]:
     """Yield a short sentence for each need, for a reader who has seen the errors."""
+    rules = Counter(remaining.error.rule for remaining in errors)
     for need, group in _group_by_need(errors).items():
-        if len(group) == 1:
-            yield f"The error {group[0].error.rule} needs {need}."
-        else:
+        rule, title = group[0].error
+        if len(group) > 1:
             yield f"{len(group)} errors need {need}."
+        elif rules[rule] > 1:  # Only its title sets it apart from the others of its rule.
+            yield f"The error “{title}” needs {need}."
+        else:
+            yield f"The error {rule} needs {need}."
 
 
 def _group_by_need(errors: Sequence[RemainingError]) -> dict[str, list[RemainingError]]:

@@ -131,9 +131,20 @@ def test_an_error_without_a_candidate_says_what_it_needs():
     (error,) = list_remaining_errors(FixEvaluator(design, map), ())
     assert error.fix is None
 
-    needs = list(count_error_needs([error, error._replace(sites=3)]))
+    needs = [*count_error_needs([error]), *count_error_needs([error._replace(sites=3)])]
     assert needs[0] == "The error majority-at-one-site needs a third site."
     assert needs[1].endswith("(a member at a third site).")
+
+
+def test_two_errors_of_one_rule_have_different_names():
+    """The same error would seem to need both a third site and something else."""
+    design = Design.of(REDIS, ["sentinel.shop.processes=[b, c, d]"])
+    (error,) = list_remaining_errors(FixEvaluator(design, map), ())
+    other = error._replace(error=error.error._replace(title="etcd: no majority"), sites=3)
+
+    first, second = count_error_needs([error, other])
+    assert first == f"The error “{error.error.title}” needs a third site."
+    assert second.startswith("The error “etcd: no majority” needs a fix")
 
 
 def test_a_supervisor_names_its_program_among_several():

@@ -390,6 +390,19 @@ def test_a_value_that_loses_the_second_failover_is_not_chosen(later, headline):
     assert scorecard_of(sweep, WORDS).headline == headline
 
 
+@pytest.mark.parametrize(
+    "loss", [{"later_fatal_hosts": {"quorum=3": ["b"]}}, {"staying_down": ["quorum=3"]}]
+)
+def test_a_kept_failover_states_its_split_brain_risk(loss):
+    """The audience would keep a design without learning that nearly every year has two masters."""
+    means = {DOWNTIME: [20, 5], SPLIT_BRAIN_RISK: [0.9, 0.26]}
+    options = {"settings": ["quorum"], "current": {"quorum": "2"}, **loss}
+    headline = scorecard_of(given_sweep(["quorum=2", "quorum=3"], means, **options), WORDS).headline
+
+    assert headline.startswith("Keep the quorum at 2 for ") and "downtime from 20 to 5" in headline
+    assert headline.endswith(", and the split-brain risk from 90 to 26 %")
+
+
 QUORUMS = {"settings": ["quorum"], "current": {"quorum": "1"}}
 
 

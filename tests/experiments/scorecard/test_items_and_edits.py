@@ -80,6 +80,32 @@ def test_the_default_of_the_version_is_todays_value(store, path, values, current
     assert found.get(path) == current
 
 
+@pytest.mark.parametrize(
+    ("version", "option", "values", "current"),
+    [
+        ("8.0", "consistency", ["EVENTUAL", "BEFORE_ON_PRIMARY_FAILOVER"], "EVENTUAL"),
+        (
+            "8.4",
+            "consistency",
+            ["EVENTUAL", "BEFORE_ON_PRIMARY_FAILOVER"],
+            "BEFORE_ON_PRIMARY_FAILOVER",
+        ),
+        ("8.0", "exit-state-action", ["OFFLINE_MODE", "READ_ONLY"], "READ_ONLY"),
+        ("8.4", "exit-state-action", ["OFFLINE_MODE", "READ_ONLY"], "OFFLINE_MODE"),
+    ],
+)
+def test_a_group_has_the_defaults_of_its_version(version, option, values, current):
+    """A sweep of Group Replication would have no current value, and advise that very value."""
+    design = sengu.design({
+        "hosts": ["a", "b", "c"],
+        "group-replication": {"db": {"members": ["a", "b", "c"], "version": version}},
+        "applications": {"web": ["a"]},
+    })  # fmt: skip
+    path = f"group-replication.db.group-replication-{option}"
+    found = find_current(design, sengu.profile("no-faults"), read_variations({path: values}), [])
+    assert found.get(path) == current
+
+
 def test_each_effective_value_names_an_option_and_a_property():
     """A renamed property would make every value of its option pass for the default."""
     sengu.design("deck-full")
