@@ -6,6 +6,7 @@ differs, with its condition or its share: "no outage; down if b is master", "114
 
 from collections.abc import Iterator, Sequence
 from enum import IntEnum, auto
+from statistics import median
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.verdict.outcome_wording import (
@@ -310,7 +311,8 @@ def _list_rarer(result: FaultResult, placement: Placement) -> Iterator[_Outcome]
         yield _Outcome(rank, f"{write_wait(other_s)} {share}", placement)
 
     # Slow trials need not be a group of their own.
-    if result.is_notable(Harm.SLOW) and max(result.wait_s, other_s) <= SLOW_S / 2:
+    slow_s = median([each for each in result.waits_s if each and each > SLOW_S] or [SLOW_S])
+    if result.is_notable(Harm.SLOW) and max(result.wait_s, other_s) <= min(SLOW_S, slow_s / 2):
         share = _write_share(result.share_of(Harm.SLOW), result)
         yield _Outcome((_Gravity.SLOW, 0), f"over {format_seconds(SLOW_S)} {share}", placement)
 

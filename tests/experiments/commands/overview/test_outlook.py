@@ -86,6 +86,11 @@ def read_statements(before, after=None, coverage=()):
         ([QUICK] * 99 + [DOWN], [QUICK], "20 s"),
         ([QUICK], [QUICK] * 6 + [SLOW], "20 s; 16 min in 1 of 7 if b is master"),
         ([outage(114)] * 55 + [SLOW] * 45, [QUICK], "114 s; 16 min in 45 %"),
+        (
+            [outage(200)] * 60 + [outage(450)] + [SLOW] * 39,
+            [QUICK],
+            "200 s; over 5 min in 40 %",
+        ),
         ([LOSS] * 6 + [SLOW], [QUICK], "20 s, 4,000 writes lost; 16 min in 1 of 7"),
         ([QUICK], [LOSS] * 6 + [DOWN], "20 s; down in 1 of 7 if b is master"),
         ([QUICK] * 6 + [SPLIT], [DOWN], "20 s; two masters in 1 of 7"),
