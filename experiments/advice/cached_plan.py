@@ -136,9 +136,12 @@ def _make_key(
 
     The last argument is a callback, or the plan, which follows from the others.
     """
+    # Only some commands try operators on the findings, and all of them share the search.
+    outcomes = [replace(each.outcome, yields_to_operator=None) for each in findings]
     return (
         evaluator.describe(),
-        [(each.harm, each.outcome, each.placement, each.per_year) for each in findings],
+        outcomes,
+        [(each.harm, each.placement, each.per_year) for each in findings],
         [(each.reason, each.blamed) for each in findings[:SHOWN]],
         [float(year.mean_of(harm)) for harm in MEASURED] if year else None,
     )

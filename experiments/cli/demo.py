@@ -242,7 +242,7 @@ def _print_findings(design: Design, year: YearlyTotal | None, workers: int) -> N
         evaluator = FixEvaluator(
             design, map_over, outcomes, profile=profile, reporter=ProgressDisplay()
         )
-        findings = assess_causes(evaluator, year, verified=0).findings
+        findings = assess_causes(evaluator, year, verified=0, is_attended=False).findings
 
     emit("", *format_brief_findings(findings[:_FINDINGS_SHOWN], design.spec))
 

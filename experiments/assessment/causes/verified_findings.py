@@ -5,9 +5,7 @@ from collections.abc import Sequence
 from sengu.experiments.assessment.analysis import Analysis, analyse
 from sengu.experiments.assessment.causes.verification import verify_causes
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
-from sengu.experiments.assessment.findings.attended_findings import attend_findings
 from sengu.experiments.assessment.findings.finding import SHOWN, Finding
-from sengu.experiments.assessment.verdict.verdict import attend_verdict
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 
@@ -29,6 +27,4 @@ def find_causes(
             analysis.findings[index] = finding
             share_verified = (index + 1) / verified
             set_share((1 + share_verified) / 2)
-
-        findings = attend_findings(analysis.findings, evaluator)
-        return Analysis(attend_verdict(analysis.verdict, evaluator), findings)
+    return analysis

@@ -73,7 +73,9 @@ def _simulate(request: AssessmentRequest, on_update: OnUpdate) -> Assessment:
         with reporter.stage(_ESTIMATING):
             result, notes = _estimate(request)
             assessment = replace(assessment, result=result, notes=notes)
-            assessment = explain_year(assessment, read_only_total(result))
+            year = read_only_total(result)
+            # The first screen does not say what ends the outage of a finding.
+            assessment = explain_year(assessment, year, is_attended=request.everything)
         on_update(assessment)
 
         # A single fault that is not survived matters more than any chain of faults.
@@ -98,10 +100,14 @@ def judge_faults(request: AssessmentRequest, evaluator: FixEvaluator) -> Assessm
 
 
 def explain_year(
-    assessment: Assessment, year: YearlyTotal | None, verified: int = SHOWN
+    assessment: Assessment,
+    year: YearlyTotal | None,
+    verified: int = SHOWN,
+    *,
+    is_attended: bool = True,
 ) -> Assessment:
-    """Rank the findings by an annual estimate, and test the causes of the first ``verified``."""
-    verdict, findings = assess_causes(assessment.evaluator, year, verified)
+    """Rank the findings by an annual estimate; the options are those of `assess_causes`."""
+    verdict, findings = assess_causes(assessment.evaluator, year, verified, is_attended=is_attended)
     return replace(
         assessment, stage=Stage.YEAR_EXPLAINED, verdict=verdict, findings=findings, year=year
     )

@@ -17,6 +17,7 @@ from sengu.experiments.text.advice.brief_outlook import list_outlook
 PAIR = sengu.parse_design("""
 hosts: {a: east, b: west, c: west, w: north}
 redis: {shop: {master: a, replicas: [b], min-replicas-to-write: 1}}
+sentinel: {shop: [a, c, w]}
 applications: {web: [w]}
 """)
 PROFILE = sengu.profile("two-regions").spec
@@ -35,7 +36,7 @@ def inject(design, fault):
         ("down west", [], PROFILE, OPERATOR),
         ("hang redis@b", [], PROFILE, OPERATOR),
         ("down west", [WOULD_WAIT], PROFILE, REPAIR),
-        ("down west", ["operator.on-call=no", "operator.promote-by-hand=no"], PROFILE, REPAIR),
+        ("down west", ["operator.on-call=no"], PROFILE, REPAIR),
         ("down west", [], NO_OPERATORS, REPAIR),
         ("isolate b", [], PROFILE, REPAIR),
         ("down w", [], PROFILE, REPAIR),

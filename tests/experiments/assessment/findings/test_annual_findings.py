@@ -9,6 +9,7 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
+from sengu.experiments.assessment.findings.attended_findings import attend_findings
 from sengu.experiments.assessment.findings.ranking import rank_findings
 from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
 from sengu.experiments.assessment.incidents.annual_share import AnnualShare
@@ -77,6 +78,7 @@ def test_faults_with_one_cause_are_one_finding_with_a_share_for_each():
     """A fault would be hidden, or another would get the share and the frequency of several."""
     profile = profile_of(crash=("down", ["w"], "1y", "3h"), power=("down", ["w"], "1y", "1h"))
     (finding,) = (each for each in analyse_under(LONE, profile)[0].findings if each.annual)
+    (finding,) = attend_findings([finding], FixEvaluator(LONE, map, profile=profile))
     assert finding.annual.share_of("outage") == pytest.approx(3 / (3 + 1), abs=0.005)
     assert finding.heading == "Host w dies (crash): 75 % of the downtime, 182 min a year."
     assert finding.details == [

@@ -15,6 +15,7 @@ from sengu.experiments.assessment.causes.verification import (
 )
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.screening import screen_change
+from sengu.experiments.assessment.findings.attended_findings import attend_findings
 from sengu.experiments.assessment.findings.finding import SHOWN
 from sengu.experiments.assessment.findings.finding_builder import build_finding
 from sengu.experiments.assessment.findings.weaknesses import survey_placements
@@ -384,7 +385,10 @@ def test_a_fix_is_simulated():
     """Users would be told to move a host without knowing the result."""
     outcomes = survey(TWO_ROOMS, "down room-b", "down room-a")
     lost_site, evaluator = verify(ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes)
-    assert lost_site.title == "When the site room-b is lost, nobody can write until it is repaired."
+    (attended,) = attend_findings([lost_site], evaluator)
+    assert attended.title == (
+        "When the site room-b is lost, nobody can write until an operator acts."
+    )
     assert find_fix(lost_site, evaluator, "Put witness at a third site")
 
 
