@@ -203,9 +203,10 @@ def _name_scale(axis: Axis) -> str:
 
 
 def _shorten_title(title: str, available_px: float, ax: Axes) -> str:
-    """Fit a title on one line: abbreviate long names, or else omit the reason."""
+    """Fit a title on one line: abbreviate long names, or else omit a second reason, or both."""
     claim, *_ = re.split("[:;] ", title)
-    candidates = [*_list_abbreviations(title), *_list_abbreviations(claim)]
+    first_reason = re.sub(", and [^,:;]*$", "", title)
+    candidates = [*_list_abbreviations(text) for text in (title, first_reason, claim)]
     for candidate in candidates:
         if _find_filling_scale(candidate, available_px, ax) >= _SMALLEST_TITLE:
             return candidate

@@ -34,6 +34,9 @@ _INDENT_EMS: Final = 0.9
 _NARROW_EMS: Final = 0.45
 """The mean width of the characters of a narrow text."""
 
+_NOTE_SHARE: Final = 0.94
+"""Heuristic: the share of the width for a note. Hinted glyphs are wider than their outlines."""
+
 _MAX_STRETCH_EMS: Final = 1.3
 """The most that a row grows to fill a slide."""
 
@@ -109,7 +112,7 @@ class _Layout(NamedTuple):
     def fit_notes(self, notes: Sequence[str], width_ems: float) -> list[_Text]:
         """Return the grey lines below the table."""
         style = _Text((), min(self.size, 0.95), colours.NOTES)
-        return [self.wrap(note, width_ems, style) for note in notes]
+        return [self.wrap(note, _NOTE_SHARE * width_ems, style) for note in notes]
 
     def fit_heading(self, column: GridColumn) -> list[_Text]:
         """Return the label of a column above its notes."""

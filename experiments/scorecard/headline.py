@@ -349,7 +349,7 @@ class HeadlineWriter:
 
     def _add_lower_risk(self, headline: Headline, step: OptionStep) -> Headline:
         """Add to what a rejected rival would cut the split-brain risk, if it clearly cuts that."""
-        risk = next((each for each in step.gains if each.metric == SPLIT_BRAIN_RISK), None)
+        risk = self._select([each for each in step.gains if each.metric == SPLIT_BRAIN_RISK])
         if risk is None or risk in headline.reasons:
             return headline
 

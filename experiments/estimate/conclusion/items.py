@@ -12,7 +12,7 @@ from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.simulation.world.faults import resolve_targets
 
-_MIN_SHARE: Final = 0.12
+_MIN_SHARE: Final = 0.2
 """Heuristic: an item explains at least this share of the range of its totals."""
 
 _TARGET_SHARE: Final = 0.8

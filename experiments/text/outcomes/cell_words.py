@@ -177,10 +177,15 @@ def _word_usual(result: FaultResult, *, is_death: bool = False) -> CellWords:
     else:
         details += [describe_harm(result, harm) for harm in late]
 
+    end = describe_end(result, named[0])
+    is_split_left = Harm.TWO_MASTERS in named and Harm.TWO_MASTERS not in result.ended_by_operator
+    if result.yields_to_operator and Harm.DOWN in named and is_split_left:
+        end = "until repaired or worked around"  # Operators are known to end only the outage.
+
     # A harm that begins with the repair implies that the first one ends with it.
     return CellWords(
         text=text,
-        end="" if late and not result.yields_to_operator else describe_end(result, named[0]),
+        end="" if late and not result.yields_to_operator else end,
         details=[*details, *_list_lost_writes(result)],
         harm=Harm.TWO_MASTERS if Harm.TWO_MASTERS in harms else harms[0],
     )

@@ -106,16 +106,17 @@ def test_worse_accounts_for_every_new_lasting_harm(seed):
     plan = AdvicePlan((step,), residual=Residual((), find_final_survival(evaluator, settings), ()))
 
     outlook = BeforeAfter(evaluator, before, []).summarise(plan)
-    worse = {effect.fault.name for effect in (*outlook.worse, *outlook.more_worse)}
+    worse = {effect.fault.name: effect.harm for effect in (*outlook.worse, *outlook.more_worse)}
 
     edited = today.apply_change(settings)
     for fault, placement in product(
         ["down a", "down b", "down c", "cut east-west"], [INITIAL, MOVED]
     ):
-        if fault not in worse:
-            new = inject(edited, fault, placement)
-            for harm in filter(new.is_usual, GRAVEST_FIRST):
-                assert harm in inject(today, fault, placement).harms, (fault, placement, harm)
+        stated = worse.get(fault)
+        graver = GRAVEST_FIRST[: GRAVEST_FIRST.index(stated)] if stated in GRAVEST_FIRST else None
+        new = inject(edited, fault, placement)
+        for harm in filter(new.is_usual, GRAVEST_FIRST if graver is None else graver):
+            assert harm in inject(today, fault, placement).harms, (fault, placement, harm)
 
 
 def test_compare_keeps_the_second_failover():

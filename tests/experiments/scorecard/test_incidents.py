@@ -71,6 +71,9 @@ def test_an_outage_that_an_operator_would_end_says_so():
     (cell,) = read_cells([DOWN], yields_to_operator=True)
     assert cell.remarks == ["until an operator acts"]
 
+    (cell,) = read_cells([replace(DOWN, one_master="after repair")], yields_to_operator=True)
+    assert (cell.text, cell.remarks) == ("down, two masters", ["until repaired or worked around"])
+
 
 def test_an_outage_that_begins_with_the_repair_is_named_last():
     """The second master would seem to appear only after the repair."""

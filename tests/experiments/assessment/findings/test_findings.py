@@ -385,10 +385,8 @@ def test_a_fix_is_simulated():
     """Users would be told to move a host without knowing the result."""
     outcomes = survey(TWO_ROOMS, "down room-b", "down room-a")
     lost_site, evaluator = verify(ranked(TWO_ROOMS, outcomes)[:1], TWO_ROOMS, outcomes)
-    (attended,) = attend_findings([lost_site], evaluator)
-    assert attended.title == (
-        "When the site room-b is lost, nobody can write until an operator acts."
-    )
+    (attended,) = attend_findings([lost_site], evaluator)  # The profile has no operators.
+    assert attended.title == "When the site room-b is lost, nobody can write until it is repaired."
     assert find_fix(lost_site, evaluator, "Put witness at a third site")
 
 
