@@ -1,6 +1,7 @@
 """The annual estimates of the recipe: a sample of its own year, and the choice of its new site."""
 
 from sengu.experiments.advice.search.confirmation import estimate_effect
+from sengu.experiments.advice.search.dropping import measure_first_gain_s
 from sengu.experiments.advice.search.fault_sample import draw_sample
 from sengu.experiments.advice.search.forward_pass import StepSearch
 from sengu.experiments.advice.search.race import MIN_GAIN_S
@@ -19,8 +20,8 @@ from sengu.experiments.advice.search.sample import HarmSample
 from sengu.experiments.advice.steps.ordering import sort_steps
 from sengu.experiments.advice.steps.step import PlanSteps, count_purchases, get_settings, make_steps
 from sengu.experiments.advice.steps.vetoes import adds_constant_split
-from sengu.experiments.assessment.differences.annual_effect import weigh_year
 from sengu.experiments.assessment.differences.variants import Scenario, Settings
+from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.estimate.annual_study import estimate_year, read_levels
 from sengu.experiments.simulation.trials.quiet_minute import splits_without_faults
 
@@ -60,28 +61,27 @@ def sample_recipe(search: StepSearch, recipe: Recipe) -> Recipe:
 def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
     """Return the steps of a pruned recipe, without its new site unless that pays.
 
-    The samples choose which design is estimated first, so that one year is usually enough.
+    If the rest buys nothing, it is estimated first: it is the plan, or the plan without purchases.
+    Otherwise the samples choose, so that one year is usually enough.
     """
     if not recipe.adds_site:
         return _complete_steps(search, recipe)
 
     evaluator = search.evaluator
     smaller = omit_parts(evaluator, recipe, NEW_SITE)
-
-    # The site must later beat the plan without purchases, so only another purchase is pruned now.
-    if count_purchases(evaluator, smaller.settings).hosts > 0:
+    buys_host = count_purchases(evaluator, smaller.settings).hosts > 0
+    if buys_host:
         smaller = prune_recipe(search, smaller)
     price_s = count_added(evaluator, recipe, smaller=smaller) * search.history.host_price_s
 
     # Only the recipe's own year has the faults of the site. They cost at most all that is left.
-    first = search.sample
     left_s = _project_harm_s(search.history.samples[-1], recipe.settings)
-    gains_s = first.measure(smaller.settings, recipe.settings) - first.measure(recipe.settings)
-    affordable_s = float(gains_s.sum()) - price_s
-    if left_s <= affordable_s:
-        with_site = _complete_steps(search, recipe)
-        if _estimate_harm_s(search, with_site) <= affordable_s:
-            return with_site
+    if buys_host:
+        affordable_s = measure_first_gain_s(search, recipe.settings, smaller.settings) - price_s
+        if left_s <= affordable_s:
+            with_site = _complete_steps(search, recipe)
+            if _estimate_harm_s(search, with_site) <= affordable_s:
+                return with_site
 
     # An option may have paid only together with the site.
     search.history.paid.clear()
@@ -91,14 +91,15 @@ def choose_site(search: StepSearch, recipe: Recipe) -> PlanSteps:
         return without_site
 
     with_site = _complete_steps(search, recipe)
-    gain_s = without_site_s - _estimate_harm_s(search, with_site)
-    return with_site if gain_s >= price_s else without_site
+    before, after = (_estimate_year(search, steps) for steps in (without_site, with_site))
+    effect = search.history.compare(before=before, after=after)
+    return with_site if effect.net_gain_s >= price_s else without_site
 
 
 def _project_harm_s(sample: HarmSample, settings: Settings) -> float:
     """Return the weighted harm of a sample's year, plus what other overrides add in the sample."""
     added_s = sample.measure(settings, sample.settings) - sample.measure(sample.settings)
-    return weigh_year(sample.year) + float(added_s.sum())
+    return sample.priorities.weigh_year(sample.year) + float(added_s.sum())
 
 
 def _complete_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
@@ -113,7 +114,9 @@ def _complete_steps(search: StepSearch, recipe: Recipe) -> PlanSteps:
     return steps
 
 
+def _estimate_year(search: StepSearch, steps: PlanSteps) -> YearlyTotal:
+    return estimate_effect(search.evaluator, get_settings(steps)).after
+
+
 def _estimate_harm_s(search: StepSearch, steps: PlanSteps) -> float:
-    if not steps:
-        return search.history.original_s
-    return weigh_year(estimate_effect(search.evaluator, get_settings(steps)).after)
+    return search.history.priorities.weigh_year(_estimate_year(search, steps))
