@@ -46,14 +46,15 @@ class FreePlan(NamedTuple):
         steps: in their order, without costs and without lines for the real programs.
         omitted: the numbers of the whole plan's steps that it lacks, if it has all the others as
             they are, and no further one; otherwise empty.
-        falls, rises: each such harm with its new figure.
+        falls: the new figure of each harm that falls.
+        rises: the old and the new figure of each harm that rises.
         new_losses: the hosts and sites whose loss it makes fatal.
     """
 
     steps: PlanSteps
     omitted: tuple[int, ...]
     falls: tuple[HarmLevel, ...]
-    rises: tuple[HarmLevel, ...] = ()
+    rises: tuple[tuple[HarmLevel, HarmLevel], ...] = ()
     new_losses: tuple[str, ...] = ()
 
     @property
@@ -75,16 +76,20 @@ def describe_free_plan(
         return None
 
     effect = estimate_effect(evaluator, get_settings(free))
-    falls = _select_levels(effect, "better")
+    falls = tuple(HarmLevel.of(effect.after, harm) for harm in _select_harms(effect, "better"))
     if not falls:
         return None
 
+    rises = [
+        (HarmLevel.of(effect.before, harm), HarmLevel.of(effect.after, harm))
+        for harm in _select_harms(effect, "worse")
+    ]
     steps = tuple(step._replace(remedy=step.remedy._replace(steps=())) for step in free)
     return FreePlan(
         steps=steps,
         omitted=list_omitted_steps(free, whole),
         falls=falls,
-        rises=_select_levels(effect, "worse"),
+        rises=tuple(rises),
         new_losses=list_new_losses(evaluator, get_settings(free)),
     )
 
@@ -115,10 +120,9 @@ def list_omitted_steps(free: PlanSteps, whole: PlanSteps) -> tuple[int, ...]:
     return tuple(number for settings, number in numbers.items() if settings not in kept)
 
 
-def _select_levels(effect: AnnualEffect, judgement: str) -> tuple[HarmLevel, ...]:
-    """Return the new figures of the harms for which `judge_change` has some answer."""
-    harms = [harm for harm in SHOWN_HARMS if judge_change(harm, effect) == judgement]
-    return tuple(HarmLevel.of(effect.after, harm) for harm in harms)
+def _select_harms(effect: AnnualEffect, judgement: str) -> list[Metric]:
+    """Return the harms for which `judge_change` has some answer."""
+    return [harm for harm in SHOWN_HARMS if judge_change(harm, effect) == judgement]
 
 
 def judge_change(harm: Metric, effect: AnnualEffect) -> str:

@@ -16,10 +16,14 @@ def summarise_free_plan(plan: FreePlan) -> str:
 
     need = " but power control" if plan.needs_power_control else ""
     falls = plan.falls[:2] if plan.new_losses else plan.falls  # The screen has no room for more.
-    cuts = join_words([*map(_describe_level, falls)])
+    cuts = join_words([f"the {new.harm.name} to {_format_roughly(new)}" for new in falls])
     text = f"{subject} needs no purchase{need}, and cuts {cuts}"
     if plan.rises:
-        text += f", but raises {join_words([*map(_describe_level, plan.rises)])}"
+        rises = [
+            f"the {new.harm.name} from {_format_roughly(old)} to {_format_roughly(new)}"
+            for old, new in plan.rises
+        ]
+        text += f", but raises {join_words(rises)}"
     return " ".join([f"{text}.", *warn_of_new_losses(plan)])
 
 
@@ -45,13 +49,11 @@ def format_level(level: HarmLevel) -> str:
     return value.bound(number) if harm != DOWNTIME and value.is_dwarfed else number(value.estimate)
 
 
-def _describe_level(level: HarmLevel) -> str:
-    """Name a harm and its figure: ``the downtime to about 63 s``. An unseen one has its bound."""
+def _format_roughly(level: HarmLevel) -> str:
+    """Format a figure as ``about 63 s``. An unseen harm has only a bound."""
     harm, value = level
     if harm == SPLIT_BRAIN_RISK and not is_unseen(value):
-        figure = f"about {format_percent(value.estimate)}"
-    elif harm != SPLIT_BRAIN_RISK and value.estimate:
-        figure = f"about {format_level(level)}"
-    else:
-        figure = format_level(level)
-    return f"the {harm.name} to {figure}"
+        return f"about {format_percent(value.estimate)}"
+    if harm != SPLIT_BRAIN_RISK and value.estimate:
+        return f"about {format_level(level)}"
+    return format_level(level)
