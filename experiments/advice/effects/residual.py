@@ -9,16 +9,18 @@ from sengu.experiments.advice.effects.rises import AnnualRise, find_rises
 from sengu.experiments.advice.steps.step import PlanStep
 from sengu.experiments.assessment.candidates.errors import RemainingError, list_remaining_errors
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
+from sengu.experiments.assessment.differences.cost_wording import describe_cost
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.regressions import Regression
 from sengu.experiments.assessment.differences.variants import Scenario
 from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.assessment.verdict.survival import Survival
+from sengu.experiments.outcomes.durations import PERSON
 from sengu.experiments.outcomes.failure_modes import QUICK_RESTART
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_row import PERSON, fault_row
 from sengu.experiments.outcomes.rates import FaultRates
+from sengu.experiments.outcomes.trial_summary import summarise
 from sengu.models.assembly.design.design import DesignSpec
 
 _SHOWN_COSTS: Final = 2
@@ -59,18 +61,15 @@ class RemainingCost(NamedTuple):
     def needs_operator(self) -> bool:
         """Whether the harm lasts until an operator acts, which an annual mean would hide."""
         cost = self.regression
-        return fault_row(cost.outcome).duration_of(cost.harm).ends == PERSON
+        return summarise(cost.outcome).duration_of(cost.harm).ends == PERSON
 
     @property
     def text(self) -> str:
         """The fault and its effect, as a clause."""
         cost = self.regression
-        when = cost.when
-        if cost.mode.fault.host != cost.placement.host:
-            when += cost.placement.condition
-        if not self.has_rate:
-            return cost._replace(when=f"{when} (no rate)", is_rare=False).text
-        return cost._replace(when=when).text
+        is_moved_master = cost.mode.fault.host == cost.placement.host
+        condition = "" if is_moved_master else cost.placement.condition
+        return describe_cost(cost, condition=condition, has_rate=self.has_rate)
 
 
 class ShownCosts(NamedTuple):

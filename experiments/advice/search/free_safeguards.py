@@ -40,8 +40,8 @@ from sengu.experiments.assessment.findings.finding import Finding
 from sengu.experiments.assessment.findings.weaknesses import list_weaknesses
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.outcomes.failure_modes import STOP_ALL
+from sengu.experiments.outcomes.fault_outcome import FaultOutcome
 from sengu.experiments.outcomes.placements import INITIAL
-from sengu.experiments.outcomes.survey import FaultOutcome
 from sengu.experiments.results.margins import MANY_WRITES
 from sengu.experiments.simulation.trials.causes import HarmKind
 from sengu.models.base.system import ChangeKind, ProposedChange

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from sengu.experiments.advice.effects.free_plan import SHOWN_HARMS, format_harm, judge_change
+from sengu.experiments.advice.effects.free_plan import SHOWN_HARMS, HarmLevel, judge_change
 from sengu.experiments.advice.steps.step import needs_later_step
 from sengu.experiments.assessment.differences.annual_effect import AnnualEffect
 from sengu.experiments.assessment.incidents.harm_groups import count_total_losses
@@ -14,6 +14,7 @@ from sengu.experiments.results.estimate_text import write_amount
 from sengu.experiments.results.formatting import format_rate
 from sengu.experiments.results.metrics import DOWNTIME, WORST_YEAR, WRITES_LOST, Metric
 from sengu.experiments.scorecard.annual_rows import write_level
+from sengu.experiments.text.advice.free_plan_words import format_level
 lazy from sengu.experiments.advice.plan import AdvicePlan
 
 MAX_ESTIMATES: Final = 3
@@ -129,7 +130,7 @@ def _format(year: YearlyTotal, metric: Metric, long_s: float) -> str:
     """Write a figure as the scorecard does; a risk or a loss that was never seen as its bound."""
     value = year.estimate(metric, long_s)
     if metric.unit_s is None and not (value and value.estimate):
-        return format_harm(year, metric, long_s)
+        return format_level(HarmLevel.of(year, metric, long_s))
     return write_level(value, AmountFormat.fit(metric, [float(value or 0.0)]))
 
 

@@ -1,7 +1,7 @@
 """The statements below the table of ``sengu FILE``: what gets worse, and what remains."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import Final
 
 from sengu.experiments.assessment.incidents.annual_share import format_share
@@ -17,6 +17,7 @@ from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.outcomes.clauses import build_clause, build_label, label_faults
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.result_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
 from sengu.experiments.results.wording import cause_label
@@ -31,7 +32,6 @@ from sengu.experiments.text.advice.before_after import (
 from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.experiments.text.advice.proposals import describe_downtime_costs
 from sengu.experiments.text.advice.remaining import describe_missing_failover
-from sengu.experiments.text.outcomes.cell_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.text.outcomes.frequency import describe_time_share
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.host_ranges import compress_names
@@ -127,13 +127,26 @@ def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[
         if faults := [fault for fault, harm in unnamed if harm is danger]:
             sentences.append(f"{claim} when {_name_other_faults(faults, outlook.design)}.")
 
-    outages = [fault for fault, harm in unnamed if harm is Harm.DOWN]
+    sites = _list_sites_left_to_operator(outlook, named)
+    if sites:
+        targets = join_words([site.target for site in sites], "or")
+        sentences.append(f"The loss of {targets} needs an operator.")
+
+    outages = [fault for fault, harm in unnamed if harm is Harm.DOWN and fault not in sites]
     if outages and (sentences or (losses and has_errors)):
         sentences.append(f"Recovery can fail in {pluralise(len(outages), 'other case')}.")
     elif outages:
         claim = "Recovery can also fail" if losses else "Recovery can fail"
         sentences.append(f"{claim} when {_name_other_faults(outages, outlook.design)}.")
     return losses, sentences
+
+
+def _list_sites_left_to_operator(
+    outlook: Outlook, named: Container[tuple[Fault, Harm | None]]
+) -> list[Fault]:
+    """Return the lost sites that only an operator works around, apart from those ``named``."""
+    awaiting = [each for each in outlook.fatal_losses if each.is_site_loss and each.awaits_operator]
+    return sorted({each.fault for each in awaiting if (each.fault, each.harm) not in named})
 
 
 def _name_other_faults(faults: Sequence[Fault], design: DesignSpec) -> str:

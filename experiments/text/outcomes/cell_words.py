@@ -6,6 +6,7 @@ differs, with its condition or its share: "no outage; down if b is master", "114
 
 from collections.abc import Iterator, Sequence
 from enum import IntEnum, auto
+from statistics import median
 from typing import Final, NamedTuple
 
 from sengu.experiments.assessment.verdict.outcome_wording import (
@@ -18,13 +19,13 @@ from sengu.experiments.outcomes.fault_result import FaultResult, Harm
 from sengu.experiments.outcomes.gravity import GRAVEST_FIRST
 from sengu.experiments.outcomes.placed_results import PlacedResults
 from sengu.experiments.outcomes.placements import INITIAL, Placement
+from sengu.experiments.outcomes.result_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.phrases import join_words
 from sengu.experiments.results.formatting import format_seconds, short_number
 from sengu.experiments.simulation.trials.slow_failovers import SLOW_S
 from sengu.experiments.simulation.trials.unserved import name_share
 from sengu.models.assembly.design.design import DesignSpec
 
-UNTIL_AN_OPERATOR_ACTS: Final = "until an operator acts"
 _AFTER_REPAIR: Final = "after the repair"
 
 _MIN_TRIALS_FOR_PERCENT: Final = 20
@@ -176,10 +177,15 @@ def _word_usual(result: FaultResult, *, is_death: bool = False) -> CellWords:
     else:
         details += [describe_harm(result, harm) for harm in late]
 
+    end = describe_end(result, named[0])
+    is_split_left = Harm.TWO_MASTERS in named and Harm.TWO_MASTERS not in result.ended_by_operator
+    if result.yields_to_operator and Harm.DOWN in named and is_split_left:
+        end = "until repaired or worked around"  # Operators are known to end only the outage.
+
     # A harm that begins with the repair implies that the first one ends with it.
     return CellWords(
         text=text,
-        end="" if late and not result.yields_to_operator else describe_end(result, named[0]),
+        end="" if late and not result.yields_to_operator else end,
         details=[*details, *_list_lost_writes(result)],
         harm=Harm.TWO_MASTERS if Harm.TWO_MASTERS in harms else harms[0],
     )
@@ -310,7 +316,8 @@ def _list_rarer(result: FaultResult, placement: Placement) -> Iterator[_Outcome]
         yield _Outcome(rank, f"{write_wait(other_s)} {share}", placement)
 
     # Slow trials need not be a group of their own.
-    if result.is_notable(Harm.SLOW) and max(result.wait_s, other_s) <= SLOW_S / 2:
+    slow_s = median([each for each in result.waits_s if each and each > SLOW_S] or [SLOW_S])
+    if result.is_notable(Harm.SLOW) and max(result.wait_s, other_s) <= min(SLOW_S, slow_s / 2):
         share = _write_share(result.share_of(Harm.SLOW), result)
         yield _Outcome((_Gravity.SLOW, 0), f"over {format_seconds(SLOW_S)} {share}", placement)
 

@@ -86,6 +86,11 @@ def read_statements(before, after=None, coverage=()):
         ([QUICK] * 99 + [DOWN], [QUICK], "20 s"),
         ([QUICK], [QUICK] * 6 + [SLOW], "20 s; 16 min in 1 of 7 if b is master"),
         ([outage(114)] * 55 + [SLOW] * 45, [QUICK], "114 s; 16 min in 45 %"),
+        (
+            [outage(200)] * 60 + [outage(450)] + [SLOW] * 39,
+            [QUICK],
+            "200 s; over 5 min in 40 %",
+        ),
         ([LOSS] * 6 + [SLOW], [QUICK], "20 s, 4,000 writes lost; 16 min in 1 of 7"),
         ([QUICK], [LOSS] * 6 + [DOWN], "20 s; down in 1 of 7 if b is master"),
         ([QUICK] * 6 + [SPLIT], [DOWN], "20 s; two masters in 1 of 7"),
@@ -261,6 +266,16 @@ def test_without_steps_the_fatal_faults_are_listed():
         "When c or d dies, users are down.",
         "Recovery can also fail when site east is lost, or in 1 other case.",
     ]
+
+
+def test_no_count_hides_a_site_that_is_left_to_an_operator():
+    """The screen would not say that the plan relies on an operator when a site is lost."""
+    trials = {"down a": [SPLIT], "down b": [HALF_DOWN], "down c": [DOWN], "down d": [DOWN]}
+    trials["down west"] = [outage(2400, "by a person", unserved=HALF_DOWN.unserved)]
+    *stated, last = read_statements(judge(trials))
+
+    assert not any("west" in line for line in stated)
+    assert last == "The loss of west needs an operator."
 
 
 def test_no_count_hides_a_split_brain():
