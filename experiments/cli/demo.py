@@ -52,10 +52,11 @@ lazy from sengu.experiments.study.execution import Execution
 lazy from sengu.experiments.study.plan import Study, StudyPoint
 lazy from sengu.experiments.study.spec_json import SPEC
 lazy from sengu.experiments.study.storage import is_unfinished, lock_directory, read_document
+lazy from sengu.experiments.text.advice.before_after import QUICK
 lazy from sengu.experiments.text.advice.brief_findings import format_brief_findings
 lazy from sengu.experiments.text.estimates.year_table import read_summary
 lazy from sengu.experiments.text.outcomes.annual_rows import ANNUAL_HEADING, list_annual_rows
-lazy from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW
+lazy from sengu.experiments.text.outcomes.outcome_table import NOW
 lazy from sengu.experiments.workers.worker_map import worker_map
 
 DESIGN: Final = """\
@@ -65,7 +66,7 @@ sentinel: {shop: {processes: [a, b, c]}}
 applications: {web: {instances: [a, b], stores: [shop]}}
 """
 FIXED_DESIGN: Final = """\
-hosts: {a: east, b: west, c: third-site}
+hosts: {a: east, b: west, c: west}
 redis:
   shop:
     master: a
@@ -101,11 +102,10 @@ _INTRODUCTION: Final = (
 _STEPS: Final = (
     "Give web a load balancer with a readiness check that writes to Redis",
     "Set appendonly to yes",
-    "Put host c at a third site",
     "Add a replica on c; set min-replicas-to-write 1 and min-replicas-max-lag 2",
     "Set down-after-milliseconds to 5000",
 )
-_COST: Final = "no writes while no replica is in sync; a 5 s pause starts a failover"
+_COST: Final = "losing west needs an operator; a 5 s pause starts a failover"
 
 _Years = Annotated[
     int | None,
@@ -257,7 +257,7 @@ def _print_comparison(result: StudyResult) -> None:
     totals = result.estimates.totals
     if totals:
         rows = list_annual_rows([totals[_ORIGINAL, PROFILE], totals[_FIXED, PROFILE]])
-        table = compact_table([ANNUAL_HEADING, NOW, CHANGED], *rows, text_columns=None)
+        table = compact_table([ANNUAL_HEADING, NOW, QUICK], *rows, text_columns=None)
     else:
         table = _compare_whole_years(result.estimates.summaries)
     legend = f"Risk: yearly chance of a split brain over {LONG_SPLIT_BRAIN_S:g} s."

@@ -120,7 +120,7 @@ class FirstScreen(ReportLayout):
         plan = assessment.plan
         if len(outlook.table.names) == 1:  # Ctrl-C may have come before the table of the steps.
             plan = replace(plan, residual=None)
-        yield from format_advice(plan, assessment.verdict)
+        yield from format_advice(plan, assessment.verdict, outlook.made_fatal)
 
         years = [year]
         if plan.effect and plan.residual:
@@ -128,15 +128,15 @@ class FirstScreen(ReportLayout):
         elif plan.steps:
             yield from self._format_interrupted(plan, assessment.request)
 
-        yield ""
-        yield format_with_years(outlook.table, years)
-        yield ""
-
         shown = assessment.findings[:SHOWN]
+        yield ""
+        yield format_with_years(outlook.omit_repeated_lines([each.fault for each in shown]), years)
+
         coverage = measure_coverage(shown, year, assessment.design.spec, assessment.profile.spec)
-        statements = list(format_outlook(outlook, plan, coverage))
-        for paragraph in filter(None, (statements, list(self._list_remarks(assessment)))):
-            yield from (*paragraph, "")
+        yield from format_outlook(outlook, plan, coverage)
+        yield ""
+        if remarks := list(self._list_remarks(assessment)):
+            yield from (*remarks, "")
 
     def _format_interrupted(self, plan: AdvicePlan, request: AssessmentRequest) -> Iterator[str]:
         """Yield what is known of the steps so far, and the only command that gives these steps."""

@@ -1,6 +1,6 @@
 """The records of the outcome table before and after the recommended steps, and of what remains."""
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from typing import Final, NamedTuple
 
 lazy from rich.table import Table
@@ -8,13 +8,13 @@ lazy from rich.table import Table
 from sengu.experiments.estimate.annual.estimate import YearlyTotal
 from sengu.experiments.outcomes.comparison import WIDE, Quantity, compare_results
 from sengu.experiments.outcomes.fault import Fault
-from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.fault_result import FATAL, Harm
 from sengu.experiments.outcomes.gravity import RankedHarm
-from sengu.experiments.outcomes.placements import Placement
+from sengu.experiments.outcomes.placements import INITIAL, Placement
 from sengu.experiments.outcomes.trial_summary import TrialSummary
 from sengu.experiments.results.margins import judge_trials
 from sengu.experiments.text.outcomes.annual_rows import list_annual_rows
-from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW, OutcomeTable
+from sengu.experiments.text.outcomes.outcome_table import CHANGED, NOW, Line, OutcomeTable
 from sengu.models.assembly.design.design import DesignSpec
 
 MAX_LOSSES: Final = 3
@@ -106,6 +106,27 @@ class Outlook(NamedTuple):
     more_worse: Sequence[FaultEffect] = ()
     fatal_losses: Sequence[FaultEffect] = ()
     other_fatal: Sequence[tuple[Fault, Harm]] = ()
+
+    @property
+    def made_fatal(self) -> dict[Fault, Harm]:
+        """The stated faults that get a lasting harm with the masters as designed."""
+        initial = [effect for effect in self.worse if effect.placement == INITIAL]
+        return {
+            effect.fault: effect.harm for effect in initial if effect.harm and effect.harm in FATAL
+        }
+
+    def omit_repeated_lines(self, examples: Container[Fault]) -> OutcomeTable:
+        """Return the table without the lines whose cells a finding and ``worse`` already state."""
+
+        def is_repeated(line: Line) -> bool:
+            after = line.trials[-1] if line.trials else None
+            if after is None or after.outcome.mode.fault not in examples:
+                return False
+            stated = self.made_fatal.get(after.outcome.mode.fault)
+            return [*filter(after.is_notable, FATAL)] == [stated]
+
+        lines = tuple(line for line in self.table.lines if not is_repeated(line))
+        return self.table._replace(lines=lines or self.table.lines)
 
 
 def format_with_years(table: OutcomeTable, years: Sequence[YearlyTotal]) -> Table:

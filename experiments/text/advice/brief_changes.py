@@ -1,6 +1,6 @@
 """The advice of ``sengu FILE``: each step with its reason, its purchase and its precautions."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import Final
 
 from sengu.experiments.assessment.differences.cost_wording import list_costs
@@ -24,6 +24,7 @@ from sengu.experiments.text.advice.proposals import (
 from sengu.models.base.system import ProposedChange
 lazy from sengu.experiments.advice.plan import AdvicePlan
 lazy from sengu.experiments.assessment.verdict.verdict import DesignVerdict
+lazy from sengu.experiments.outcomes.fault import Fault
 
 MAIN_MARK: Final = "*"
 """Follows the number of each of the `AdvicePlan.main_steps`."""
@@ -39,8 +40,10 @@ _MAX_EXPLAINED: Final = 5
 """Heuristic: in a longer plan, only the main steps and the safeguards say what they are for."""
 
 
-def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
-    """Yield the steps, and the findings that they leave."""
+def format_advice(
+    plan: AdvicePlan, verdict: DesignVerdict, made_fatal: Container[Fault] = ()
+) -> Iterator[str]:
+    """Yield the steps, and the findings that they leave; see `describe_open_findings`."""
     if plan.steps:
         yield ""
         yield format_heading(_choose_heading(plan))
@@ -55,7 +58,7 @@ def format_advice(plan: AdvicePlan, verdict: DesignVerdict) -> Iterator[str]:
         yield describe_empty_plan(plan, "No further change" if verdict.errors else "No change")
 
     if plan.residual:
-        yield from describe_open_findings(plan)
+        yield from describe_open_findings(plan, made_fatal)
 
 
 def _choose_heading(plan: AdvicePlan) -> str:
@@ -186,12 +189,12 @@ def _format_proposal(proposal: Proposal, mark: str, plan: AdvicePlan) -> Iterato
         yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
 
 
-def describe_open_findings(plan: AdvicePlan) -> Iterator[str]:
-    """Yield the flaws that no change clearly reduces."""
+def describe_open_findings(plan: AdvicePlan, made_fatal: Container[Fault] = ()) -> Iterator[str]:
+    """Yield the flaws that no change clearly reduces, unless *Worse* names all their faults."""
     left = find_open_findings(plan)
     if left.reduced_partly:
         yield f"The steps reduce {join_words(name_findings(left.reduced_partly))} only in part."
-    if not left.unfixed:
+    if all(plan.findings[number - 1].fault in made_fatal for number in left.unfixed):
         return
 
     letters = join_words(name_findings(left.unfixed), "or")
