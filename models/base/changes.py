@@ -495,8 +495,10 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
             if master_site not in sites and _list_witnesses(design, name, master_site):
                 sites.append(master_site)
 
-        for site in sites:
-            host, location, host_settings = _choose_replica_host(design, name, site)
+        choices = [
+            (site, each) for site in sites for each in _list_replica_hosts(design, name, site)
+        ]
+        for site, (host, location, host_settings) in choices:
             text = f"Add a {kind} of {name} {location}"
             added = _format_list_setting(f"{path}.{replicas_key}", (*replicas, host))
             yield ProposedChange(
@@ -641,20 +643,25 @@ def _list_witnesses(design: DesignSpec, store: str, site: str) -> list[str]:
     return sorted(suitable, key=lambda host: (host in occupied, host in busy))
 
 
-def _choose_replica_host(
+def _list_replica_hosts(
     design: DesignSpec, store: str, site: str
-) -> tuple[str, str, tuple[str, ...]]:
-    """Choose a host for a new replica of a store at a site: a witness, or else a new one.
+) -> Iterator[tuple[str, str, tuple[str, ...]]]:
+    """Yield the hosts for a new replica of a store at a site: a witness, or else a new one.
 
-    Returns the host's name, a description of its location, and the settings that add the host.
+    Each has its name, a description of its location, and the settings that add it. A sole monitor
+    would die with a master on its host, so a new host is then a choice too.
     """
     if witnesses := _list_witnesses(design, store, site):
-        return witnesses[0], f"on {witnesses[0]}", ()
+        yield witnesses[0], f"on {witnesses[0]}", ()
+
+        neighbours = (program for program in design.programs() if program.host == witnesses[0])
+        if not any(each.watches == store and not is_voter(each.system) for each in neighbours):
+            return
 
     host, setting = new_host(site)
     if host in _find_busy_hosts(design):  # An earlier change has added it.
         host, setting = f"{host}-2", setting.replace(host, f"{host}-2", 1)
-    return host, f"on a new host {describe_location(design, site)}", (setting,)
+    yield host, f"on a new host {describe_location(design, site)}", (setting,)
 
 
 def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

@@ -79,6 +79,11 @@ def add_free_safeguards(search: StepSearch, steps: PlanSteps) -> PlanSteps | Non
     return guarded
 
 
+def adds_grave_harm(current: ChangedEvaluator, change: ProposedChange) -> bool:
+    """Return whether a change gives any single fault a grave harm, in any placement."""
+    return any(map(_is_grave, list_worse_cases(current, change.settings)))
+
+
 def name_grave_harms(outcome: FaultOutcome | None) -> set[HarmKind]:
     """Return the grave harms of any trial of a fault."""
     if outcome is None:
@@ -105,7 +110,7 @@ def _add_within(
             guarded = (*steps, step)
             if any(measure(search, guarded) > limit_s for measure in measures):
                 continue
-            if not any(map(_is_grave, list_worse_cases(current, step.remedy.change.settings))):
+            if not adds_grave_harm(current, step.remedy.change):
                 return _add_within(search, guarded, limit_s, *measures)
     return steps
 

@@ -13,11 +13,13 @@ from sengu.experiments.advice.search.dropping import find_shortfall_s
 from sengu.experiments.advice.search.fault_sample import draw_sample
 from sengu.experiments.advice.search.final_check import check_final_design
 from sengu.experiments.advice.search.forward_pass import StepSearch
+from sengu.experiments.advice.search.free_safeguards import adds_grave_harm
 from sengu.experiments.advice.search.required_steps import is_needed
 from sengu.experiments.advice.steps.final_table import name_fatal_harms, screen_faults
 from sengu.experiments.advice.steps.omission import omit_step, reapply_steps, remove_step
 from sengu.experiments.advice.steps.ordering import sort_steps
-from sengu.experiments.advice.steps.step import PlanSteps, buys_anything, get_settings
+from sengu.experiments.advice.steps.step import PlanStep, PlanSteps, buys_anything, get_settings
+from sengu.experiments.assessment.candidates.changed_design import ChangedEvaluator
 from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.variants import Settings
 from sengu.models.assembly.design.constraints import ConstraintsSpec
@@ -74,22 +76,29 @@ def _list_independent_changes(steps: PlanSteps) -> list[ProposedChange]:
 def _drop_harmful_steps(
     search: StepSearch, steps: PlanSteps, independent: Container[ProposedChange]
 ) -> PlanSteps:
-    """Return the steps without those that paid only together with a purchase."""
+    """Return the steps without those that paid, or were safe, only together with a purchase."""
     for index, step in enumerate(steps):
-        if step.is_required or step.remedy.change in independent:
+        if (step.is_required and not step.is_safeguard) or step.remedy.change in independent:
             continue
 
         remainder = omit_step(search.evaluator, steps, index)
-        if remainder is None or not seems_harmful(search, remainder.settings):
-            continue
-
-        settings = get_settings(steps)
-        if is_needed(search.evaluator, settings, without=remainder.settings):
-            continue
-        if find_shortfall_s(search, settings, without=remainder.settings, purchases=0) is not None:
+        if remainder and _is_harmful(search, step, get_settings(steps), remainder.settings):
             fewer_steps = remove_step(search.evaluator, steps, index, remainder)
             return _drop_harmful_steps(search, fewer_steps, independent)
     return steps
+
+
+def _is_harmful(search: StepSearch, step: PlanStep, settings: Settings, without: Settings) -> bool:
+    """Return whether a step does not pay, and adds annual harm or, as a safeguard, a grave one."""
+    if not (step.is_safeguard or seems_harmful(search, without)):
+        return False
+    if is_needed(search.evaluator, settings, without=without):
+        return False
+    if find_shortfall_s(search, settings, without=without, purchases=0) is None:
+        return False
+
+    rest = ChangedEvaluator(search.evaluator, without)
+    return not step.is_safeguard or adds_grave_harm(rest, step.remedy.change)
 
 
 def _may_split(evaluator: FixEvaluator, settings: Settings) -> bool:

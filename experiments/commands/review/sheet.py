@@ -23,6 +23,7 @@ from sengu.experiments.phrases import (
 )
 from sengu.experiments.text.advice.brief_changes import describe_open_findings, shorten_change
 from sengu.experiments.text.advice.brief_outlook import list_outlook
+from sengu.experiments.text.advice.error_line import count_error_needs
 from sengu.experiments.text.advice.free_plan_words import warn_of_new_losses
 from sengu.experiments.text.advice.proposals import (
     POWER_CONTROL,
@@ -153,7 +154,9 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
 
     # The first screen only counts these, because it has listed them at its top.
     errors = plan.residual.errors if plan.residual else plan.errors
-    if titles := list(dict.fromkeys(each.error.title for each in errors if not each.is_new)):
+    stated = " ".join(count_error_needs(errors))
+    old_titles = dict.fromkeys(each.error.title for each in errors if not each.is_new)
+    if titles := [title for title in old_titles if title not in stated]:
         yield "Errors left", f"{join_first(titles, _MAX_ERRORS)}."
 
     if plan.alternative:

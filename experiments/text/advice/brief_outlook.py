@@ -68,7 +68,9 @@ def list_outlook(
         counts = " ".join([*other_faults, *errors])
         fields.append(Field("Remaining", [*losses, *filter(None, [counts]), *gaps]))
     else:
-        fields.append(Field("Fatal now" if plan.steps else "Fatal", losses + other_faults))
+        last = " ".join([*losses[-1:], *other_faults])
+        fatal = [*losses[:-1], last] if last else []
+        fields.append(Field("Fatal now" if plan.steps else "Fatal", fatal))
         fields.append(Field("Also", errors + gaps))
     return fields
 

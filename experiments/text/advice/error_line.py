@@ -27,10 +27,13 @@ def describe_errors(errors: Sequence[RemainingError]) -> str:
 def count_error_needs(errors: Sequence[RemainingError]) -> Iterator[str]:
     """Yield a short sentence for each need, for a reader who has seen the errors."""
     rules = Counter(remaining.error.rule for remaining in errors)
+    new = [remaining for remaining in errors if remaining.is_new]
     for need, group in _group_by_need(errors).items():
         rule, title = group[0].error
         if len(group) > 1:
             yield f"{len(group)} errors need {need}."
+        elif rules[rule] > 1 and group == new:  # *Worse* has its title.
+            yield f"The new error needs {need}."
         elif rules[rule] > 1:  # Only its title sets it apart from the others of its rule.
             yield f"The error “{title}” needs {need}."
         else:

@@ -21,6 +21,7 @@ from sengu.experiments.assessment.differences.evaluator import FixEvaluator
 from sengu.experiments.assessment.differences.remedy import Remedy
 from sengu.experiments.commands.faults.answer import analyse_design
 from sengu.experiments.estimate.annual.sampling import Injection
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.text.advice.report import format_changes
 from sengu.models.base.changes import combine
@@ -45,7 +46,9 @@ def make_sample(downtimes_s):
 
     cases = [Case(INITIAL, Injection(source, None, (), 0)) for source in downtimes_s]
     exposures_s = [900] * len(cases)
-    return SimpleNamespace(settings=(), cases=cases, measure=measure, exposures_s=exposures_s)
+    return SimpleNamespace(
+        settings=(), cases=cases, measure=measure, exposures_s=exposures_s, priorities=NO_PRIORITIES
+    )
 
 
 @pytest.mark.slow

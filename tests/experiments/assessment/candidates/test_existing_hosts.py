@@ -113,7 +113,20 @@ def test_a_replica_uses_a_witness_that_monitors_another_store():
     """)
     texts = {change.text for change in proposed_changes(design.spec)}
     assert "Add a replica of kv on tools" in texts
-    assert "Add a slave of db on a new host at z" in texts
+    assert {"Add a slave of db on tools", "Add a slave of db on a new host at z"} <= texts
+
+
+def test_a_replica_may_join_a_sentinel_beside_an_application():
+    """A plan without purchases would leave the whole split brain, for want of a second replica."""
+    design = parse_design("""
+        hosts: {a: east, b: west, c: west, d: west}
+        redis: {shop: {master: a, replicas: [b]}}
+        sentinel: {shop: {processes: [a, b, c]}}
+        applications: {web: {instances: [a, d, c], stores: [shop]}}
+    """)
+    texts = {change.text for change in proposed_changes(design.spec)}
+    assert "Add a replica of shop on c" in texts
+    assert "Add a replica of shop on d" not in texts
 
 
 def test_a_sentinel_that_shares_a_host_stays_at_its_site():

@@ -13,6 +13,7 @@ from sengu.experiments.assessment.findings.ranking import (
 )
 from sengu.experiments.assessment.incidents.harm_groups import METRIC_OF_HARM
 from sengu.experiments.estimate.annual.harm import WEIGHTS_S
+from sengu.experiments.estimate.decisions.priorities import NO_PRIORITIES
 
 LOST = "lost writes"
 SPLIT = "split brain"
@@ -64,7 +65,9 @@ def limit(fault, amount=None, harm="outage", *, causes="", lost=0, split_s=0, **
     causes = causes or fault
     annual = None
     if amount is not None:
-        annual = SimpleNamespace(group=SimpleNamespace(harm=harm), totals={harm: amount})
+        annual = SimpleNamespace(
+            group=SimpleNamespace(harm=harm), totals={harm: amount}, priorities=NO_PRIORITIES
+        )
 
     return GivenFinding(
         outcome=SimpleNamespace(mode=fault, writes_lost=lost, split_brain_s=split_s),
