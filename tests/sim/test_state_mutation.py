@@ -95,6 +95,12 @@ POOLED = (
     "applications.app.stores.pg.client=sqlalchemy",
     "haproxy.local.listen.primary.on-marked-down=null",
 )
+SENTINELS_APART = """
+hosts: [a, b, s, web]
+redis: {shop: {master: a, replicas: [b], appendonly: yes}}
+sentinel: {shop: {processes: {s1: a, s2: s, s3: s}}}
+applications: {web: [web]}
+"""
 WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("deck-redis", 0, ()),
     ("deck-redis", 1, ALL_OPTIONS),
@@ -184,6 +190,10 @@ def run_worlds() -> None:
     fenced = design_of("deck-mysql", FENCING)
     script = parse_script(fenced, ("isolate db01 at 10s refuse",))
     run_trial(TrialConfig(fenced, script, from_seconds(300), people=AT_ONCE), CauseRecorder)
+    # An operator promotes a replica without any Sentinel, and only some of them return.
+    lone = sengu.parse_design(SENTINELS_APART).spec
+    faults = ("down a at 10s", "down s at 10s for 20min", "cut b-web at 25min for 10min")
+    run_trial(TrialConfig(lone, parse_script(lone, faults), from_seconds(2400), people=AT_ONCE))
     # A few weighted hosts stand for a fleet, also in a split brain.
     fleet = find_fleet(sengu.parse_design(FLEET).spec)
     script = parse_script(fleet.design, ("cut a-b at 10s for 80s", "cut a-c at 10s for 80s"))

@@ -73,9 +73,7 @@ def _simulate(request: AssessmentRequest, on_update: OnUpdate) -> Assessment:
         with reporter.stage(_ESTIMATING):
             result, notes = _estimate(request)
             assessment = replace(assessment, result=result, notes=notes)
-            year = read_only_total(result)
-            # The first screen does not say what ends the outage of a finding.
-            assessment = explain_year(assessment, year, is_attended=request.everything)
+            assessment = explain_year(assessment, read_only_total(result))
         on_update(assessment)
 
         # A single fault that is not survived matters more than any chain of faults.
@@ -100,14 +98,10 @@ def judge_faults(request: AssessmentRequest, evaluator: FixEvaluator) -> Assessm
 
 
 def explain_year(
-    assessment: Assessment,
-    year: YearlyTotal | None,
-    verified: int = SHOWN,
-    *,
-    is_attended: bool = True,
+    assessment: Assessment, year: YearlyTotal | None, verified: int = SHOWN
 ) -> Assessment:
-    """Rank the findings by an annual estimate; the options are those of `assess_causes`."""
-    verdict, findings = assess_causes(assessment.evaluator, year, verified, is_attended=is_attended)
+    """Rank the findings by an annual estimate, and test the causes of the first ``verified``."""
+    verdict, findings = assess_causes(assessment.evaluator, year, verified)
     return replace(
         assessment, stage=Stage.YEAR_EXPLAINED, verdict=verdict, findings=findings, year=year
     )

@@ -1,13 +1,13 @@
 """The priorities of a design: how much each harm matters to its team."""
 
-from typing import ClassVar, Final, Self
+from typing import Annotated, ClassVar, Self
 
 from pydantic import Field, model_validator
 
 from sengu.models.base.spec.base import StrictModel
 
-_MAX_FACTOR: Final = 1_000_000
-"""A lost write then counts as most of a day of downtime."""
+Factor = Annotated[float, Field(ge=0, le=1_000_000)]
+"""At the limit, one lost write counts as most of a day of downtime."""
 
 
 class PrioritiesSpec(StrictModel):
@@ -18,11 +18,11 @@ class PrioritiesSpec(StrictModel):
     """
 
     kind: ClassVar[str] = "priorities"
-    downtime: float = Field(default=1, ge=0, le=_MAX_FACTOR, examples=[1])
+    downtime: Factor = Field(default=1, examples=[1])
     """The factor on the weight of downtime."""
-    split_brain: float = Field(default=1, ge=0, le=_MAX_FACTOR, examples=[1])
+    split_brain: Factor = Field(default=1, examples=[1])
     """The factor on the weight of the time with two masters."""
-    lost_writes: float = Field(default=1, ge=0, le=_MAX_FACTOR, examples=[100])
+    lost_writes: Factor = Field(default=1, examples=[100])
     """The factor on the weight of lost writes."""
 
     @model_validator(mode="after")

@@ -70,9 +70,10 @@ def test_a_further_replica_passes() -> None:
     assert check(slow.replace("[b]", "[b, c]"), against=slow, trials=2).ending.exit_code == 0
 
 
-def test_the_advised_design_passes() -> None:
-    """No design could pass a gate, not even the one that sengu recommends."""
-    assert check(FIXED_DESIGN).ending.why == ()
+def test_the_advised_design_passes_with_a_third_site() -> None:
+    """No design could pass a gate, or it would excuse a loss that needs an operator."""
+    assert check(FIXED_DESIGN.replace("c: west", "c: north")).ending.why == ()
+    assert check(FIXED_DESIGN).ending.why == ("service is down for more than 60s after down west",)
 
 
 @pytest.mark.parametrize("seed", seeds_by_tier(range(10), merge=1, nightly=9))

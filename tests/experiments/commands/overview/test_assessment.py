@@ -158,11 +158,11 @@ def test_the_slide_has_the_figures_of_run(capsys) -> None:
 
     downtime = answer.frame.query("metric == 'downtime_min_per_year'")
     assert downtime["value"].tolist() == pytest.approx(compared["downtime_min_per_year"].tolist())
-    assert answer.scorecard.headline.startswith("Make 1 change: downtime falls from ")
+    assert answer.scorecard.headline.startswith("Make 2 changes: downtime falls from ")
     assert answer.scorecard.headline in read_texts(answer.figure().figure)
 
     assert main([*WORDS, "--figure", "plan.svg"]) == 0
-    assert "Make 1 change" in Path("plan.svg").read_text()
+    assert "Make 2 changes" in Path("plan.svg").read_text()
 
 
 def test_a_design_without_steps_has_a_slide() -> None:
@@ -175,7 +175,7 @@ def test_a_design_without_steps_has_a_slide() -> None:
 def test_an_slo_is_a_row_of_the_scorecard(capsys) -> None:
     """The verdict would not say whether the steps suffice, or which period it judges."""
     screen = flatten(" ".join(read_screen(capsys, *WORDS, "--slo", "99.9999%", "--per", "year")))
-    assert re.search(r"SLO of 99.9999 % a year missed; .* Make 1 change", screen)
+    assert re.search(r"SLO of 99.9999 % a year missed; .* Make 2 changes", screen)
     assert re.search(r"99.9999 % a year with shop .* The mean availability is 99\.9", screen)
 
 
