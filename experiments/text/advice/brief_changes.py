@@ -189,12 +189,12 @@ def _format_proposal(proposal: Proposal, mark: str, plan: AdvicePlan) -> Iterato
         yield from format_fields([Field(" " * len(label), [" ".join(sentences)])])
 
 
-def describe_open_findings(plan: AdvicePlan, made_fatal: Container[Fault] = ()) -> Iterator[str]:
-    """Yield the flaws that no change clearly reduces, unless *Worse* names all their faults."""
+def describe_open_findings(plan: AdvicePlan, fatal: Container[Fault] = ()) -> Iterator[str]:
+    """Yield the flaws that no change clearly reduces, unless their faults are called ``fatal``."""
     left = find_open_findings(plan)
     if left.reduced_partly:
         yield f"The steps reduce {join_words(name_findings(left.reduced_partly))} only in part."
-    if all(plan.findings[number - 1].fault in made_fatal for number in left.unfixed):
+    if all(plan.findings[number - 1].fault in fatal for number in left.unfixed):
         return
 
     letters = join_words(name_findings(left.unfixed), "or")
