@@ -132,6 +132,8 @@ class FirstScreen(ReportLayout):
         yield ""
         yield format_with_years(outlook.omit_repeated_lines([each.fault for each in shown]), years)
 
+        if not plan.residual:
+            outlook = outlook.mark_explained([(each.fault, each.placement) for each in shown])
         coverage = measure_coverage(shown, year, assessment.design.spec, assessment.profile.spec)
         yield from format_outlook(outlook, plan, coverage)
         yield ""

@@ -149,8 +149,8 @@ def list_drawbacks(review: Review) -> Iterator[tuple[str, str]]:
             yield label, text
 
     if plan.residual:
-        stated = {*review.outlook.made_fatal, *(each.fault for each in review.outlook.fatal_losses)}
-        for text in describe_open_findings(plan, stated):
+        fatal = {*review.outlook.made_fatal, *(each.fault for each in review.outlook.fatal_losses)}
+        for text in describe_open_findings(plan, fatal):
             yield remaining[0].label, text
 
     # The first screen only counts these, because it has listed them at its top.

@@ -98,6 +98,7 @@ class Outlook(NamedTuple):
         fatal_losses: the losses of hosts and sites that are fatal, unless ``worse`` says so.
         other_fatal: the further faults with a fatal trial, which nothing else names, each with its
             gravest harm; the most frequent first.
+        explained: the ``fatal_losses`` of sites that a finding and the table already state.
     """
 
     table: OutcomeTable
@@ -106,6 +107,14 @@ class Outlook(NamedTuple):
     more_worse: Sequence[FaultEffect] = ()
     fatal_losses: Sequence[FaultEffect] = ()
     other_fatal: Sequence[tuple[Fault, Harm]] = ()
+    explained: Sequence[FaultEffect] = ()
+
+    def mark_explained(self, examples: Container[tuple[Fault, Placement]]) -> Outlook:
+        """Mark the findings' ``examples`` that need an operator only after a failover."""
+        moved = [each for each in self.fatal_losses if each.placement != INITIAL]
+        sites = [each for each in moved if each.is_site_loss and each.awaits_operator]
+        explained = [each for each in sites if (each.fault, each.placement) in examples]
+        return self._replace(explained=explained)
 
     @property
     def made_fatal(self) -> dict[Fault, Harm]:

@@ -68,9 +68,7 @@ def list_outlook(
         counts = " ".join([*other_faults, *errors])
         fields.append(Field("Remaining", [*losses, *filter(None, [counts]), *gaps]))
     else:
-        last = " ".join([*losses[-1:], *other_faults])
-        fatal = [*losses[:-1], last] if last else []
-        fields.append(Field("Fatal now" if plan.steps else "Fatal", fatal))
+        fields.append(Field("Fatal now" if plan.steps else "Fatal", losses + other_faults))
         fields.append(Field("Also", errors + gaps))
     return fields
 
@@ -112,7 +110,8 @@ def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[
 
     Beside both a loss and errors, the screen only counts further outages.
     """
-    groups = _group_losses(outlook.fatal_losses, outlook.design)[:MAX_LOSSES]
+    unexplained = [each for each in outlook.fatal_losses if each not in outlook.explained]
+    groups = _group_losses(unexplained, outlook.design)[:MAX_LOSSES]
     losses = []
     for group in groups:
         event = _describe_event(group, outlook.design)
