@@ -17,6 +17,7 @@ from sengu.experiments.display.fields import Field, format_fields
 from sengu.experiments.outcomes.clauses import build_clause, build_label, label_faults
 from sengu.experiments.outcomes.fault import Fault
 from sengu.experiments.outcomes.fault_result import Harm
+from sengu.experiments.outcomes.placements import INITIAL
 from sengu.experiments.outcomes.result_words import UNTIL_AN_OPERATOR_ACTS
 from sengu.experiments.phrases import join_words, pluralise
 from sengu.experiments.results.formatting import format_rate, format_seconds, short_number
@@ -131,7 +132,9 @@ def _describe_fatal_faults(outlook: Outlook, *, has_errors: bool) -> tuple[list[
     sites = _list_sites_left_to_operator(outlook, named)
     if sites:
         targets = join_words([site.target for site in sites], "or")
-        sentences.append(f"The loss of {targets} needs an operator.")
+        always = {each.fault for each in outlook.fatal_losses if each.placement == INITIAL}
+        verb = "needs" if always.issuperset(sites) else "can need"
+        sentences.append(f"The loss of {targets} {verb} an operator.")
 
     outages = [fault for fault, harm in unnamed if harm is Harm.DOWN and fault not in sites]
     if outages and (sentences or (losses and has_errors)):

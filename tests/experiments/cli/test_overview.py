@@ -153,7 +153,7 @@ def test_the_first_screen_says_each_thing_once(
     assert main([*command, "--all"]) == 0
     details = " ".join(capsys.readouterr().out.split())
     assert "site west is lost no outage; down if b is master" in screen
-    assert "The loss of west needs an operator." in screen
+    assert "The loss of west can need an operator." in screen
     assert "of site west while b is master" in details
     assert "[majority-at-one-site]" in details
     assert "Other plausible rates give " in screen and "uncertain rates" in details
