@@ -1,4 +1,4 @@
-"""What a design makes of the target of a fault, so that a record can be worded without it."""
+"""The role of a fault's target, so that a record can be described without its design."""
 
 from typing import NamedTuple
 

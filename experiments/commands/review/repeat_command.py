@@ -81,7 +81,11 @@ def _find_source(kind: Kind, name: str, design: Design) -> str:
 
     It is a file beside the reviewed design or in the working directory, or else a shipped one.
     """
-    for directory in (design.file.parent if design.file else Path(), Path()):
+    directories = [Path()]
+    if design.file:
+        directories.insert(0, design.file.parent)
+
+    for directory in directories:
         for suffix in (".yaml", ".yml"):
             file = directory / f"{name}{suffix}"
             if file.is_file():

@@ -2,7 +2,7 @@
 
 For example, a year has 240 s of downtime, 60 s of split brain and 500 lost writes. By default, that
 weighs 240 + 60 + 30 = 330 s. With ``lost-writes: 100`` it weighs 3,300 s, so a change that saves
-400 of the writes is worth 2 min more downtime.
+400 of the writes is worth 40 min more downtime.
 """
 
 from dataclasses import replace
@@ -51,7 +51,7 @@ class Priorities(NamedTuple):
         return WEIGHTS_S[harm] * self.get_factor(harm)
 
     def weigh(self, metric: Metric, amount: float) -> float:
-        """Return an amount in the unit of a metric as seconds of downtime; 0 if it is no harm."""
+        """Convert an amount of a harm to seconds of downtime; return 0 for any other metric."""
         if metric not in HARM:
             return 0.0
         return self.get_weight_s(metric) * metric.scale * amount
